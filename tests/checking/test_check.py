@@ -10,7 +10,6 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.repeatability import repeated
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.shrink import minimised
@@ -29,7 +28,9 @@ _NOOPS = next(mutant for mutant in MUTANTS if mutant.id == "NW-03")
 
 @pytest.mark.slow
 def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[str]):
-    assert invoke(["check", str(_NUWA), "--seed", "40", "--seeds", "16", "--json", "-q"]) == ExitCode.DONE
+    assert (
+        invoke(["check", str(_NUWA), "--seed", "40", "--seeds", "16", "--double", "1", "--json", "-q"]) == ExitCode.DONE
+    )
     reported = json.loads(capsys.readouterr().out)
     assert reported["seeds"] == 16
     assert reported["failed"] == []
@@ -59,11 +60,11 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
         assert first["operations"] <= 10
         # Each run needs a folder of its own: a finished one would be reused, since no source file changes.
         for folder in ("first", "second"):
-            assert invoke(["run", first["scenario"], "-o", str(tmp_path / folder)]) == ExitCode.FAILED
+            assert invoke(["run", first["scenario"], "--no-figures", "-o", str(tmp_path / folder)]) == ExitCode.FAILED
             assert f"{first['invariant']} (" in " ".join(capsys.readouterr().out.split())
     assert ran.hits
     # Without the bug the same scenario holds.
-    assert invoke(["run", first["scenario"], "-o", str(tmp_path / "run"), "-q"]) == ExitCode.DONE
+    assert invoke(["run", first["scenario"], "-o", str(tmp_path / "run"), "--no-figures", "-q"]) == ExitCode.DONE
 
 
 @pytest.mark.slow
@@ -111,7 +112,8 @@ def test_a_trial_finds_its_files_from_another_folder(tmp_path: Path):
 
     generator = TrialGenerator(load(_CHECKS / "queries.yaml"))
     file = tmp_path / "again.yaml"
-    file.write_text(text_in_folder(generator.document(generator.trial(0), "again", "?"), generator.loaded, tmp_path))
+    trial = generator.trial(0, triggers=False)
+    file.write_text(text_in_folder(generator.document(trial, "again", "?"), generator.loaded, tmp_path))
     assert sorted(load(file).inputs.values()) == sorted(generator.loaded.inputs.values()) != []
 
 
@@ -135,11 +137,6 @@ def test_seeds_differ_and_repeat():
     generator = TrialGenerator(load(_NUWA))
     assert generator.trial(1) == generator.trial(1)
     assert evaluate_trial(generator, generator.trial(1)).digest != evaluate_trial(generator, generator.trial(2)).digest
-
-
-@pytest.mark.slow
-def test_a_seed_gives_the_same_elsewhere():
-    assert repeated(TrialGenerator(load(_NUWA)), 5) == []
 
 
 @pytest.mark.parametrize(

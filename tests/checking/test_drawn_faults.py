@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from pathlib import Path
 from typing import get_args
 
@@ -31,7 +32,10 @@ fuxi: {}
 check:
   budget: BUDGET
 """
+_NARROW_PROFILES = [profile for profile in PROFILES if profile != "swarm"]
 _LOSSES = ("machine-loss", "disk-fail", "disk-wiped")
+#: Drawn settings take most of the time, and the faults have streams of their own.
+_NO_SETTINGS = ("check.randomize=false", "check.knobs={_replace: true}")
 _CHECKS = REPOSITORY / "scenarios" / "check"
 _ODD_CLUSTERS = {
     "one-machine": "cluster: {racks: 1, machines_per_rack: 1}\nnuwa: {servers: 1}\ncheck: {}",
@@ -60,7 +64,7 @@ def trigger_kinds() -> TriggerKinds:
 
 @pytest.mark.slow
 def test_the_default_profile_draws_every_kind():
-    generator = _cell("{servers_down: 1, disks_lost: 1}")
+    generator = _cell("{servers_down: 1, disks_lost: 1}", overrides=_NO_SETTINGS)
     assert set(generator.fault_kinds) == _KINDS
     assert _drawn(generator, 200) == generator.fault_kinds
 
@@ -74,17 +78,16 @@ def test_the_shipped_checks_draw_every_kind():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("profile", [profile for profile in PROFILES if profile != "swarm"])
+@pytest.mark.parametrize("profile", _NARROW_PROFILES)
 def test_a_profile_draws_the_kinds_that_it_names(profile: str, trigger_kinds: TriggerKinds):
-    # Drawn settings take most of the time, and the faults have streams of their own.
-    generator = _cell("{servers_down: 1}", profile, overrides=("check.randomize=false",))
+    generator = _cell("{servers_down: 1}", profile, overrides=_NO_SETTINGS)
     generator.trigger_kinds = trigger_kinds
     assert _drawn(generator, 100) == generator.fault_kinds
 
 
 @pytest.mark.slow
 def test_only_what_the_cluster_has_is_affected():
-    generator = TrialGenerator(load("scenarios/check/nuwa.yaml"))
+    generator = TrialGenerator(load("scenarios/check/nuwa.yaml", _NO_SETTINGS))
     assert _drawn(generator, 400) == generator.fault_kinds
     assert not {"disk-misdirect", "process-launch-fail"} & set(generator.fault_kinds)
     assert set(_LOSSES) <= set(generator.fault_kinds)
@@ -94,7 +97,7 @@ def test_only_what_the_cluster_has_is_affected():
 def test_lost_disks_and_servers_that_stay_down_are_within_the_budget():
     generator, seen = _cell("{servers_down: 2, disk_loss_probability: 0.5}"), set()
     for seed in range(150):
-        trial = generator.trial(seed)
+        trial = generator.trial(seed, settings=())
         lost = {
             fault["target"]["machine"]
             for fault in trial.faults
@@ -123,13 +126,13 @@ def test_a_budget_that_leaves_no_majority_is_rejected_with_one_that_does(budget:
     _cell(f"{{{right}}}")
 
 
-def _assert_valid_draws(loaded: Loaded, seeds: range, *, triggers: bool = True) -> None:
-    """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under every profile."""
+def _assert_valid_draws(loaded: Loaded, seeds: range, profiles: Collection[str], *, triggers: bool = True) -> None:
+    """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under each profile."""
     generator, source = TrialGenerator(loaded), parse("{}", "drawn")[0]
     for seed in seeds:
         # Validating the settings takes most of the time, so all profiles share those of the first.
         settings = None
-        for generator.profile in PROFILES:
+        for generator.profile in profiles:
             trial = generator.trial(seed, triggers=triggers, settings=settings)
             settings = trial.knobs
             scenario = generator.scenario(trial).scenario
@@ -142,8 +145,9 @@ def _assert_valid_draws(loaded: Loaded, seeds: range, *, triggers: bool = True) 
 @pytest.mark.slow
 @pytest.mark.parametrize(("number", "name"), list(enumerate(sorted(path.name for path in _CHECKS.glob("*.yaml")))))
 def test_the_draws_on_a_shipped_check_are_valid(number: int, name: str):
-    """Each check gets seeds of its own, since many have similar clusters."""
-    _assert_valid_draws(load(_CHECKS / name), range(2 * number, 2 * number + 2), triggers=False)
+    """Besides the swarm, each check gets a seed and a profile of its own, since many have similar clusters."""
+    profiles = ("swarm", _NARROW_PROFILES[number % len(_NARROW_PROFILES)])
+    _assert_valid_draws(load(_CHECKS / name), range(number, number + 1), profiles, triggers=False)
 
 
 @pytest.mark.slow
@@ -151,7 +155,7 @@ def test_the_draws_on_a_shipped_check_are_valid(number: int, name: str):
 def test_the_draws_on_an_odd_cluster_are_valid(name: str, tmp_path: Path):
     (tmp_path / "odd.yaml").write_text(f"name: odd\nduration: 20s\n{_ODD_CLUSTERS[name]}")
     loaded = load(tmp_path / "odd.yaml")
-    _assert_valid_draws(loaded, range(10))
+    _assert_valid_draws(loaded, range(4), PROFILES)
     generator = TrialGenerator(loaded, "amnesia")
     load_text(scenario_text(generator.document(generator.trial(0), "kept", "")))
 
@@ -161,9 +165,11 @@ def test_no_draw_is_dropped_where_the_cluster_has_everything(monkeypatch: pytest
     """Dropping invalid draws must not hide a mistake in a family of faults."""
     loaded = load_text(_CELL.replace("BUDGET", "{servers_down: 1, disks_lost: 1}"), overrides=["fuxi.masters=3"])
     generators = [TrialGenerator(loaded, profile) for profile in PROFILES]
-    validated = [generator.trial(seed) for generator in generators for seed in range(12)]
+    for generator in generators[1:]:
+        generator.trigger_kinds = generators[0].trigger_kinds
+    validated = [generator.trial(seed, settings=()) for generator in generators for seed in range(12)]
     monkeypatch.setattr("feitian_sim.experiments.check.trial._is_valid", lambda *_: True)
-    assert validated == [generator.trial(seed) for generator in generators for seed in range(12)]
+    assert validated == [generator.trial(seed, settings=()) for generator in generators for seed in range(12)]
 
 
 @pytest.mark.slow

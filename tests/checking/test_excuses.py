@@ -226,10 +226,11 @@ def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_livenes
 
 @pytest.mark.slow
 def test_the_reports_count_the_excuses_of_a_cell_whose_disks_rot(capsys: pytest.CaptureFixture[str]):
-    rot = "[{kind: disk-bitrot, every: 10ms, until: 3500ms, target: {role: pangu.chunkserver, mode: one}}]"
+    rot = "[{kind: disk-bitrot, every: 10ms, until: 1s, target: {role: pangu.chunkserver, mode: one}}]"
     scenario = REPOSITORY / "scenarios" / "check" / "damage.yaml"
     command = ["check", str(scenario), "--set", f"faults={rot}", "--set", "check.invariants=[PG1]", "--seeds", "1"]
-    command += ["--profile", "none", "--double", "0", "-j", "1", "-q"]
+    command += ["--set", "duration=2s", "--set", "sample_every=2s", "--set", "check.faults_until=1s"]
+    command += ["--set", "check.converge=500ms", "--profile", "none", "--double", "0", "-j", "1", "-q"]
     assert invoke([*command, "--json"]) == ExitCode.DONE
     used = json.loads(capsys.readouterr().out)["excused"]["PG1/chunk-damaged"]
     assert used["seeds"] == 1

@@ -198,7 +198,7 @@ def test_of_two_settings_in_conflict_the_first_stays():
 @pytest.mark.slow
 def test_a_saved_trial_has_the_settings_that_ran():
     generator = _generator("everything")
-    trial = max(map(generator.trial, range(4)), key=lambda trial: len(trial.knobs))
+    trial = max((generator.trial(seed, triggers=False) for seed in range(4)), key=lambda trial: len(trial.knobs))
     saved = load_text(json.dumps(generator.document(trial, "saved", "Same?")), _CHECKS).scenario
     assert saved.configured() == generator.scenario(trial).scenario.configured() != generator.loaded.scenario.configured()
 

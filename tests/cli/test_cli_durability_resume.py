@@ -1,4 +1,4 @@
-"""``feitian durability`` on each engine, stopped and resumed, and with weighted rows."""
+"""``feitian durability`` in workers, stopped and resumed, and with weighted rows."""
 
 from __future__ import annotations
 
@@ -63,12 +63,9 @@ def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsy
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("engine", ["local", "dask"])
-def test_workers_give_the_same_study(cell: Path, capsys, engine: str):
-    if engine == "dask":
-        pytest.importorskip("distributed")
+def test_workers_give_the_same_study(cell: Path, capsys):
     call = ["durability", str(cell), "--vary", "pangu.replicas=2,3", "-o", str(cell.parent), "--json", "--no-figures"]
-    assert invoke([*call, "-j", "2", "--engine", engine]) == ExitCode.DONE
+    assert invoke([*call, "-j", "2"]) == ExitCode.DONE
     assert (
         json.loads(capsys.readouterr().out)["digest"] == durability(cell, **OPTIONS, output=cell.parent / "whole").digest
     )

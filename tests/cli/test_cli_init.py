@@ -9,11 +9,6 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.init import TEMPLATES
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.shipped_scenarios import shipped_scenario
-from feitian_sim.scenario import load
-from feitian_sim.scenario.inputs import data_file_names
-from tests.support.scenario.loaded_once import load_once
-from tests.tools.digests import path_of, shipped
 
 
 @pytest.mark.parametrize("template", list(TEMPLATES))
@@ -48,25 +43,6 @@ def test_init_never_overwrites(tmp_path: Path, capsys: pytest.CaptureFixture[str
 def test_an_unknown_template_names_those_there_are(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["init", str(tmp_path), "--template", "racks"]) == ExitCode.REJECTED
     assert "rack-loss" in capsys.readouterr().err
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("name", shipped())
-@pytest.mark.usefixtures("large_machine")
-def test_a_copied_example_has_all_that_it_needs(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    copy = tmp_path / "mine.yaml"
-    assert invoke(["init", "--example", name, str(copy)]) == ExitCode.DONE
-    assert invoke(["lint", "--trust", str(copy)]) == ExitCode.DONE
-    assert "0 errors" in capsys.readouterr().err
-    text = copy.read_text(encoding="utf-8")
-    assert (tmp_path / text.partition("\n")[0].partition("$schema=")[2]).is_file()
-    assert "scenarios/" not in text
-    original, copied = load_once(path_of(name)), load(copy, lint=False)
-    assert sorted(copied.inputs.values()) == sorted(original.inputs.values())
-    # OTS has a key `file` whose value is a size.
-    named = set(data_file_names(copied.scenario))
-    missing = {file for file in named if not (tmp_path / file).is_file()}
-    assert missing == set(shipped_scenario(name).outside_data)
 
 
 def test_examples_share_identical_files_only(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -59,7 +59,8 @@ def test_a_key_a_metric_and_an_id_are_explained(key: str, capsys: pytest.Capture
 def test_what_is_listed_is_explained(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
     rows = _document(["list", kind], capsys)[kind]
     assert isinstance(rows, list)
-    for row in rows:
+    # All scenarios are explained by the same code.
+    for row in rows[:: 20 if kind == "scenarios" else 1]:
         assert _document(["explain", row["name"]], capsys)["key"] == row["name"].rpartition(": ")[2]
 
 

@@ -130,16 +130,17 @@ def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, 
 
 
 @pytest.mark.slow
-def test_a_second_run_into_the_same_folder_is_notified(queue: Path) -> None:
+def test_a_second_run_into_the_same_folder_is_notified(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = queue.parent / "out"
-    command = [*FEITIAN, "run", str(queue), "--runs", "5000", "-o", str(out), "--quiet"]
-    first = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+    command = ["run", str(queue), "--runs", "5000", "-o", str(out), "--quiet"]
+    first = subprocess.Popen([*FEITIAN, *command], stderr=subprocess.DEVNULL)
     wait_until(lambda: list(out.glob(".queue-*.partial")))
-    second = subprocess.run(command, capture_output=True, text=True, check=False)
-    first.terminate()
-    first.wait(HANG_TIMEOUT_S)
-    assert second.returncode == ExitCode.REJECTED
-    assert "another run" in second.stderr
+    try:
+        assert invoke(command) == ExitCode.REJECTED
+    finally:
+        first.terminate()
+        first.wait(HANG_TIMEOUT_S)
+    assert "another run" in capsys.readouterr().err
 
 
 def test_nothing_is_shown_of_progress_when_quiet(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -27,9 +27,10 @@ PACKAGE = Path(feitian_sim.__file__).parent
 RECORDED = (
     "check/attacks", "check/backups", "check/calls", "check/coding", "check/everything", "check/fuxi", "check/locks",
     "check/monitoring", "check/operations", "check/services", "fuxi/quota-and-preemption", "fuxi/wordcount",
-    "nuwa/leader-failover", "overload/cures", "services/ace-release", "services/ecs-live-migration",
-    "services/rds-restore", "shennong/diagnosis",
+    "nuwa/leader-failover", "overload/cures", "services/ecs-live-migration", "shennong/diagnosis",
 )  # fmt: skip
+#: Settings that make some of them shorter still, without losing a key.
+SHORTER = {"nuwa/leader-failover": ("duration=4s", "sample_every=2s", "faults[0].at=1s")}
 #: The keys that those runs do not read although they use the model. Add one only with a test of its effect.
 NOT_REACHED = {
     # Read by commands, or when a scenario is loaded.
@@ -103,7 +104,7 @@ def test_every_key_of_a_scenario_is_read():
     """Models that no recorded run uses, such as most kinds of faults, and the exceptions are checked by name only."""
     read: set[Key] = set()
     for name in RECORDED:
-        loaded = load(path_of(name), short_variant(name))
+        loaded = load(path_of(name), [*short_variant(name), *SHORTER.get(name, ())])
         with recording() as reads:
             build(loaded).run()
         read |= {(declaring_model(type(model), field), field) for (_, field), model in reads.items()}

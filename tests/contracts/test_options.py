@@ -7,27 +7,25 @@ from pathlib import Path
 
 import pytest
 
-import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.fuxi import lint as fuxi_lint
 from feitian_sim.pangu import lint as pangu_lint
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.scenario import Loaded, load_text
+from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.batched_limits import left_out
 from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
 from feitian_sim.scenario.platform.wiring import build
+from feitian_sim.scenario.source.in_memory import InMemory
 from feitian_sim.services.ecs import lint as ecs_lint
 from feitian_sim.services.ots import lint as ots_lint
 from feitian_sim.services.rds import lint as rds_lint
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
-from tests.support.scenario.loaded_once import load_once
 
 RULES = (
     *GENERAL_RULES,
     *(rule for lint in (pangu_lint, fuxi_lint, ots_lint, ecs_lint, rds_lint) for rule in lint.OPTION_RULES),
 )
-PACKAGE = Path(feitian_sim.__file__).parent
 BASE = """
 name: options
 duration: 1m
@@ -196,7 +194,8 @@ def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
     (tmp_path / "program.py").write_text(PROGRAM, encoding="utf-8")
     loaded = load_text(BASE, tmp_path, overrides=settings)
     assert _ineffective(loaded) == [f"{key} has no effect {rule.reason}"]
-    assert _ineffective(load_text(loaded.resolved_yaml(), tmp_path)) == _ineffective(loaded)
+    resolved = InMemory(json.dumps(loaded.resolved_data()), tmp_path)
+    assert _ineffective(load(resolved)) == _ineffective(loaded)
 
 
 @pytest.mark.parametrize(
@@ -239,13 +238,6 @@ def test_more_slots_for_moves_than_chunks_get_a_warning(per_server: int, count: 
 def test_setting_one_key_of_the_masters_log_keeps_the_other_defaults():
     log = PanguConfig.model_validate({"log": {"window": 3}}).log
     assert log == PanguConfig().log.model_copy(update={"window": 3})
-
-
-@pytest.mark.slow
-def test_shipped_scenarios_have_no_ineffective_options(scenarios: Path):
-    files = [file for file in scenarios.rglob("*.yaml") if "regressions" not in file.parts]
-    files += (PACKAGE / "cli" / "templates").glob("*.yaml")
-    assert [(file.name, found) for file in files if (found := _ineffective(load_once(file)))] == []
 
 
 # Options with an effect that no other test shows
@@ -359,6 +351,6 @@ def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys
 
 @pytest.mark.slow
 def test_check_prints_the_warnings_of_its_scenario(scenarios, tmp_path, capsys):
-    arguments = ["--set=kuafu.retry.attempts=9", "--seeds=1", "-q", "-o", str(tmp_path)]
+    arguments = ["--set=kuafu.retry.attempts=9", "--seeds=1", "--double=0", "-q", "-o", str(tmp_path)]
     invoke(["check", str(scenarios / "check" / "nuwa.yaml"), *arguments])
     assert "kuafu.retry.attempts has no effect" in capsys.readouterr().err

@@ -13,37 +13,64 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import shipped_scenario
 from feitian_sim.kernel import MissingDataError
-from feitian_sim.scenario import scenario_schema
+from feitian_sim.scenario import Loaded, load, scenario_schema
+from feitian_sim.scenario.inputs import data_file_names
+from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.source.in_memory import InMemory
 from tests.support.outside_data import skip_without
-from tests.support.scenario.loaded_once import load_once
-from tests.tools.digests import FAST, SCENARIOS, from_resolved, path_of, recorded, shipped
+from tests.support.scenario.schema_validator import list_schema_errors, read_schema
+from tests.tools.digests import FAST, from_resolved, path_of, recorded, shipped
 from tests.tools.metric_properties import check
 
-
-@pytest.mark.parametrize("name", shipped())
-@pytest.mark.usefixtures("large_machine")
-def test_it_lints_clean(name: str, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["lint", "--trust", str(path_of(name))]) == ExitCode.DONE
-    assert "0 errors" in capsys.readouterr().err
-
-
+_NAMES = {path_of(name): name for name in shipped()}
 _TEMPLATES = sorted((Path(feitian_sim.__file__).parent / "cli" / "templates").glob("*.yaml"))
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", [*map(path_of, shipped()), *_TEMPLATES], ids=lambda path: "/".join(path.parts[-2:]))
-def test_resolving_is_idempotent(path: Path):
-    """The resolved text gives the same model, text, hash and warnings."""
-    source = load_once(path)
-    again = from_resolved(source)
+@pytest.mark.parametrize("path", [*_NAMES, *_TEMPLATES], ids=lambda path: "/".join(path.parts[-2:]))
+@pytest.mark.usefixtures("large_machine")
+def test_a_shipped_file_lints_clean_resolves_and_can_be_copied(path: Path, tmp_path: Path):
+    """These checks share one test, because loading the file is most of the cost of each."""
+    source = load(path)
+    check_memory(source.scenario)
+    assert [warning.message for warning in source.warnings if " has no effect " in warning.message] == []
+    text = path.read_text(encoding="utf-8")
+    # A file that extends another may leave out what the other says, at any depth.
+    if not re.search(r"(?m)^extends:", text):
+        assert list_schema_errors(text) == []
+    _assert_resolving_is_idempotent(source, text)
+    if path in _NAMES:
+        _assert_a_copy_is_complete(source, _NAMES[path], tmp_path)
+
+
+def _assert_resolving_is_idempotent(source: Loaded, text: str) -> None:
+    """The resolved scenario gives the same model, data, hash and warnings."""
+    resolved = json.dumps(source.resolved_data())
+    # Writing and parsing YAML is slow, so most files take JSON. The recorded digests of all come from the YAML.
+    again = from_resolved(source) if _NAMES.get(source.path) in FAST else load(InMemory(resolved, source.base_dir))
     assert again.scenario == source.scenario
-    assert json.dumps(again.resolved_data()) == json.dumps(source.resolved_data())
+    assert json.dumps(again.resolved_data()) == resolved
     assert again.config_hash == source.config_hash
     messages = sorted(warning.message for warning in again.warnings)
-    if re.search(r"(?m)^extends: (ceph|hdfs|minio)$", path.read_text(encoding="utf-8")):
+    if re.search(r"(?m)^extends: (ceph|hdfs|minio)$", text):
         # A preset's keys that have no effect are not reported. In the resolved text they are the scenario's own.
         messages = [message for message in messages if "no effect" not in message]
     assert messages == sorted(warning.message for warning in source.warnings)
+
+
+def _assert_a_copy_is_complete(source: Loaded, name: str, folder: Path) -> None:
+    """``feitian init --example`` writes all that the scenario needs. Only a copy with side files is loaded."""
+    copy = folder / "mine.yaml"
+    assert invoke(["init", "--example", name, str(copy)]) == ExitCode.DONE
+    text = copy.read_text(encoding="utf-8")
+    assert (folder / text.partition("\n")[0].partition("$schema=")[2]).is_file()
+    assert "scenarios/" not in text
+    copied = source
+    if source.inputs or data_file_names(source.scenario) or re.search(r"(?m)^extends: .*\.yaml", text):
+        copied = load(copy)
+        assert sorted(copied.inputs.values()) == sorted(source.inputs.values())
+    missing = {file for file in data_file_names(copied.scenario) if not (folder / file).is_file()}
+    assert missing == set(shipped_scenario(name).outside_data)
 
 
 def test_the_digest_file_has_exactly_the_shipped_scenarios():
@@ -69,8 +96,8 @@ def test_the_short_variant_gives_the_recorded_digest_and_valid_metrics(name: str
 
 @pytest.mark.slow
 def test_the_committed_schema_is_up_to_date():
-    committed = json.loads((SCENARIOS / "feitian.schema.json").read_text(encoding="utf-8"))
-    assert committed == json.loads(json.dumps(scenario_schema())), "run `feitian schema > scenarios/feitian.schema.json`"
+    current = json.loads(json.dumps(scenario_schema()))
+    assert read_schema() == current, "run `feitian schema > scenarios/feitian.schema.json`"
 
 
 @pytest.mark.slow
@@ -97,7 +124,15 @@ def test_a_year_of_disk_failures_is_accounted_for(data_dir: Path, scenarios: Pat
 
 @pytest.mark.slow
 def test_the_master_forgets_nothing_that_it_acknowledged(scenarios: Path, tmp_path: Path):
-    sooner = {"duration": "5m", "faults[0].at": "1m", "faults[1].at": "3m"}
+    sooner = {
+        "duration": "70s",
+        "pangu.dataset.bytes": "10GB",
+        "load[0].clients": 3,
+        "faults[0].at": "10s",
+        "faults[0].restart_after": "10s",
+        "faults[1].at": "40s",
+        "faults[1].duration": "10s",
+    }
     done = feitian_sim.run(scenarios / "pangu" / "master-restart.yaml", overrides=sooner, output=tmp_path)
     assert done.ok
     assert done.metrics["pangu.acknowledged_lost_count"] == 0
@@ -106,7 +141,17 @@ def test_the_master_forgets_nothing_that_it_acknowledged(scenarios: Path, tmp_pa
 
 @pytest.mark.slow
 def test_no_reader_gets_wrong_bytes_and_what_is_read_is_repaired(scenarios: Path, tmp_path: Path):
-    done = feitian_sim.run(scenarios / "pangu" / "corruption.yaml", output=tmp_path)
+    smaller = {
+        "duration": "4m",
+        "pangu.dataset.bytes": "4GB",
+        "load[0].stop": "2m",
+        "load[1].stop": "30s",
+        "faults[0].rate": "15/h",
+        "faults[0].until": "90s",
+        "faults[1].rate": "5/h",
+        "faults[1].until": "90s",
+    }
+    done = feitian_sim.run(scenarios / "pangu" / "corruption.yaml", overrides=smaller, output=tmp_path)
     assert done.ok
     assert done.metrics["pangu.wrong_bytes_count"] == 0
     assert done.metrics["pangu.corruptions_found_count"] == done.metrics["pangu.corruptions_repaired_count"] > 0

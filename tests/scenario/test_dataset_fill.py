@@ -36,13 +36,13 @@ def _bytes(loaded: Loaded) -> int:
     return loaded.scenario.pangu.dataset.bytes
 
 
-@pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(
-    "settings",
+    ("model", "settings"),
     [
-        [_ADD],
-        ["pangu.dataset.file_size=9MiB", "pangu.allocation_unit=4MiB"],
-        ["pangu.dataset.file_size=70MiB", "pangu.redundancy=rs-4-2", "pangu.allocation_unit=4MiB"],
+        ("explicit", [_ADD]),
+        ("batched", [_ADD]),
+        ("batched", ["pangu.dataset.file_size=9MiB", "pangu.allocation_unit=4MiB"]),
+        ("explicit", ["pangu.dataset.file_size=70MiB", "pangu.redundancy=rs-4-2", "pangu.allocation_unit=4MiB"]),
     ],
 )
 def test_the_measured_fill_is_the_stated_one(file: Path, model: str, settings: list[str]) -> None:

@@ -43,10 +43,10 @@ def test_every_key_is_explained_as_text() -> None:
 @pytest.mark.slow
 def test_every_fact_policy_fault_load_and_metric_is_explained_as_text() -> None:
     ids = [name for table in CHOICES.values() for name in table]
-    for name in (*fact_kinds(), *ids, *keys("faults"), *keys("load"), *library().ids()):
-        for found in meanings(name):
-            assert found.description, name
-            assert not PYTHON.search(str(found)), name
+    names = (*fact_kinds(), *ids, *keys("faults"), *keys("load"))
+    # Looking for further meanings of a name is slow, and there are many metrics.
+    explanations = [*(found for name in names for found in meanings(name)), *map(explain, library().ids())]
+    assert [found.key for found in explanations if not found.description or PYTHON.search(str(found))] == []
 
 
 def test_every_fact_that_a_run_can_emit_is_known() -> None:

@@ -99,12 +99,11 @@ def test_the_slow_disk_controller_removes_the_tail(model: str) -> None:
     varies by a quarter, and its queue shortens its seeks.
     """
     path = REPOSITORY / "scenarios/plugins/slow-disk-controller.yaml"
-    watched, controlled = (
-        build(load(path, ["sweep={}", "variant_names={}", f"pangu.model={model}", f"load[1].max_disks={count}"]))
-        .run()
-        .metrics
-        for count in (0, 1)
-    )
+    settings = ["sweep={}", "variant_names={}", f"pangu.model={model}"]
+    # Without a controller to wait for, the statistics can begin at once. With it, the latency varies little.
+    watching = ["load[1].max_disks=0", "faults[0].at=1s", "warmup=5s", "duration=95s"]
+    watched = build(load(path, [*settings, *watching])).run().metrics
+    controlled = build(load(path, [*settings, "load[1].max_disks=1", "duration=2m"])).run().metrics
     assert watched["pangu.read_latency_s.mean"] == pytest.approx(0.043, rel=0.25)
     assert watched["pangu.read_latency_s.p99"] > 0.262
     assert controlled["pangu.read_latency_s.mean"] == pytest.approx(0.0133, rel=0.05)

@@ -20,6 +20,8 @@ ODD: tuple[Any, ...] = (
     *("x", "", "3s", "1e999s", "9" * 400 + "s", "-5%", "mine.py:X"),
     *([], {}, [{}], [[]], ["x"], {"kind": "x"}, {"kind": None}, {"kind": [1]}, {"kind": {}}, {"": 1}),
 )
+#: Each value goes to every fifth place, staggered, so that each place gets scalars, texts and containers.
+STRIDE = 5
 
 
 def paths(data: Any, path: KeyPath = ()) -> Iterator[KeyPath]:
@@ -52,10 +54,10 @@ def outcome(text: str) -> tuple[Loaded | None, tuple[Problem, ...]]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("odd", ODD, ids=[repr(odd)[:20] for odd in ODD])
-def test_any_value_anywhere_is_taken_or_rejected_with_a_line(odd: Any) -> None:
+@pytest.mark.parametrize(("number", "odd"), list(enumerate(ODD)), ids=[repr(odd)[:20] for odd in ODD])
+def test_any_value_anywhere_is_taken_or_rejected_with_a_line(number: int, odd: Any) -> None:
     data = parse(TEXT, "s.yaml")[0].data
-    for path in paths(data):
+    for path in list(paths(data))[number % STRIDE :: STRIDE]:
         mutant = copy.deepcopy(data)
         inner: Any = mutant
         for key in path[:-1]:

@@ -8,11 +8,12 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.scenario import ScenarioProblems, explain, keys, load_text, scenario_schema
+from feitian_sim.scenario import ScenarioProblems, explain, keys, load_text
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.schema_walk import annotation_of, branches, field_names
 from tests.support.paths import REPOSITORY
+from tests.support.scenario.schema_validator import list_schema_errors, read_schema
 
 jsonschema = pytest.importorskip("jsonschema")
 
@@ -20,40 +21,30 @@ GOOD = Path(__file__).with_name("good.yaml").read_text(encoding="utf-8")
 FULL = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 
 
-@pytest.fixture(scope="module")
-def validator() -> jsonschema.Draft7Validator:
-    return jsonschema.Draft7Validator(scenario_schema())
-
-
 @pytest.mark.slow
-def test_the_schema_is_draft_7_and_accepts_good_scenarios(validator: jsonschema.Draft7Validator) -> None:
-    schema = validator.schema
+def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
+    schema = read_schema()
     jsonschema.Draft7Validator.check_schema(schema)
     for text in (GOOD, FULL, load_text(FULL).resolved_yaml()):
-        assert [error.json_path for error in validator.iter_errors(parse(text, "s")[0].data)] == []
+        assert list_schema_errors(text) == []
     assert "prefixItems" not in str(schema)
     assert "discriminator" not in str(schema)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("piece", [("seed: 1", "sede: 1"), ("racks: 4", "racks: x"), ("kind: tree", "kind: tre")])
-def test_the_schema_rejects_broken_scenarios(validator: jsonschema.Draft7Validator, piece: tuple[str, str]) -> None:
-    assert list(validator.iter_errors(parse(GOOD.replace(*piece), "s")[0].data))
-
-
-#: The regressions are all written by `feitian check`, so a sample shows its forms.
-SHIPPED = sorted(REPOSITORY.glob("scenarios/**/*.yaml")) + sorted(REPOSITORY.glob("tests/regressions/*.yaml"))[::8]
+def test_the_schema_rejects_broken_scenarios(piece: tuple[str, str]) -> None:
+    assert list_schema_errors(GOOD.replace(*piece))
 
 
 @pytest.mark.slow
-def test_the_schema_accepts_every_shipped_scenario(validator: jsonschema.Draft7Validator) -> None:
-    """Also short forms, which no field of a model says."""
-    for path in SHIPPED:
-        found = parse(path.read_text(encoding="utf-8"), path.name)[0].data
-        if "extends" in found:
-            # It may leave out what the other file says, at any depth.
-            continue
-        assert [f"{path}: {error.json_path}" for error in validator.iter_errors(found)] == []
+def test_the_schema_accepts_what_a_check_writes() -> None:
+    """A sample of the regressions shows its forms. The shipped files are in tests/contracts/test_scenarios.py."""
+    for path in sorted(REPOSITORY.glob("tests/regressions/*.yaml"))[::8]:
+        text = path.read_text(encoding="utf-8")
+        # A file that extends another may leave out what the other says, at any depth.
+        if "extends" not in parse(text, path.name)[0].data:
+            assert list_schema_errors(text) == [], path
 
 
 @pytest.mark.slow
@@ -70,12 +61,9 @@ def test_the_schema_accepts_every_shipped_scenario(validator: jsonschema.Draft7V
         ("{name: a, tasks: {map: {instancess: 2}}}", False),
     ],
 )
-def test_the_schema_knows_jobs_and_programs_of_the_users_own(
-    validator: jsonschema.Draft7Validator, job: str, accepted: bool
-) -> None:
+def test_the_schema_knows_jobs_and_programs_of_the_users_own(job: str, accepted: bool) -> None:
     load = f"load: [{{kind: fuxi-jobs, clients: 1, jobs: [{job}]}}]"
-    errors = list(validator.iter_errors(parse(load, "s")[0].data))
-    assert (not errors) == accepted
+    assert (not list_schema_errors(load)) == accepted
 
 
 def fields(model: Any, seen: set[Any]) -> Iterator[tuple[str, Any]]:
