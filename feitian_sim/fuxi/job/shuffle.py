@@ -20,7 +20,7 @@ stall timeout. Only a machine that answers can report that its outputs are missi
 Bundles are less exact in four ways. The queues at disks are those of the steady state, also while the last fetches end.
 Other traffic on a single NIC or disk has no effect. A bundle pays its path latency once, not per transfer. Consumers that
 share bundles mostly finish together, and wait for the window to end, which is short against the time of their fetches.
-With many small transfers these differences even out; a test compares both forms on 100 machines.
+With many small transfers these differences even out; a test compares both forms on 50 machines.
 """
 
 from __future__ import annotations

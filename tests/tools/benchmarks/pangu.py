@@ -14,13 +14,15 @@ from tests.support.paths import REPOSITORY
 from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s
 
 SCENARIOS = REPOSITORY / "scenarios" / "pangu"
+#: At the size of the example, fixed costs would hide those of the transfers.
+_FULL_SIZE = ("pangu.dataset.bytes=12TB", "load[0].arrival.rate=2/s", "load[1].arrival.rate=5/s")
 
 
 def lines() -> Iterator[Line]:
     """The rack that loses power, and 100 servers beside 1,000."""
     simulated("scale-out.yaml", "cluster.racks=20", "duration=20s")  # Loads compiled code.
     before_s = timeout_s()
-    ran, spent_s = simulated("rack-power-loss.yaml")
+    ran, spent_s = simulated("rack-power-loss.yaml", *_FULL_SIZE)
     each = spent_s / transfers(ran) / mean((before_s, timeout_s()))
     yield Line("rack-power-loss: a chunk transfer", each, "x", TIMEOUT, at_most=3400)
     cost_s = {20: math.inf, 200: math.inf}
