@@ -32,8 +32,9 @@ from feitian_sim.kernel import compiled
 compiled.thread_time = lambda: 0.0  # Only the estimates count, so that the speed of this machine does not.
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
-result = build(load_text(sys.argv[1])).run()
-print(json.dumps([result.metrics["pangu.repaired_bytes"], result.digest, "numba" in sys.modules]))
+for scenario in sys.argv[1:]:
+    result = build(load_text(scenario)).run()
+    print(json.dumps([result.metrics["pangu.repaired_bytes"], result.digest, "numba" in sys.modules]))
 """
 PRINT_KEY = """
 from feitian_sim.kernel.compiled import _trace
@@ -50,7 +51,7 @@ def make_scenario(pangu: dict[str, Any], racks: int = 8, **sections: Any) -> str
         "heartbeat": {"timeout": "1m"},
         **pangu,
     }
-    defaults = {"name": "small", "duration": "10m", "load": [READS], "faults": [LOSS]}
+    defaults = {"name": "small", "duration": "10m", "sample_every": "10s", "load": [READS], "faults": [LOSS]}
     return json.dumps({**defaults, "cluster": cluster, "pangu": pangu, **sections})
 
 
@@ -74,21 +75,23 @@ class FreshRun(NamedTuple):
     has_imported_numba: bool
 
 
-@pytest.fixture(scope="module", params=SCENARIOS)
-def fresh_run(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> FreshRun:
-    """A run in a new process with an empty cache."""
-    scenario = SCENARIOS[request.param]
+@pytest.fixture(scope="module")
+def fresh_runs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, FreshRun]:
+    """The runs of a new process with an empty cache. Its clock stands still, so their work does not add up."""
     cache = tmp_path_factory.mktemp("cache")
     environment = {**os.environ, "NUMBA_CACHE_DIR": str(cache), "FEITIAN_COMPILE": "auto", "NUMBA_DISABLE_JIT": "0"}
-    output = subprocess.check_output([sys.executable, "-c", RUN, scenario], cwd=PACKAGE.parent, env=environment)
-    return FreshRun(scenario, *json.loads(output))
+    command = [sys.executable, "-c", RUN, *SCENARIOS.values()]
+    lines = subprocess.check_output(command, cwd=PACKAGE.parent, env=environment).splitlines()
+    return {name: FreshRun(SCENARIOS[name], *json.loads(line)) for name, line in zip(SCENARIOS, lines, strict=True)}
 
 
-def test_a_small_run_with_an_empty_cache_does_not_import_numba(fresh_run: FreshRun) -> None:
-    assert not fresh_run.has_imported_numba
+def test_a_small_run_with_an_empty_cache_does_not_import_numba(fresh_runs: dict[str, FreshRun]) -> None:
+    assert [name for name, run in fresh_runs.items() if run.has_imported_numba] == []
 
 
-def test_compiled_and_interpreted_runs_have_one_digest(fresh_run: FreshRun) -> None:
+@pytest.mark.parametrize("name", SCENARIOS)
+def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: dict[str, FreshRun]) -> None:
+    fresh_run = fresh_runs[name]
     assert not fresh_run.has_imported_numba, "the reference must be interpreted"
     with compiling("always"):
         result = build(load_text(fresh_run.scenario)).run()

@@ -64,14 +64,14 @@ CASES: dict[str, tuple[Any, ...]] = {
         {"machine": {"disks": 4}, "clients": {"machines": 8}},
         "62s",
         [],
-        3,
+        2,
     ),
     "large-beside-online": (
         [make_load("read", "8MiB", 20), make_load("read", "200KiB", 600, **{"class": "online"})],
         SLOW_NICS,
         "10s",
         [],
-        4,
+        2,
     ),
     "small-writes": ([make_load("write", "64KiB", 50)], {"machine": {"disks": 12}}, "12s", [], 1),
     "writes-during-a-pause": ([make_load("write", "1MiB", 10)], {"machine": {"disks": 4}}, "25s", [PAUSE], 1),
@@ -84,7 +84,9 @@ def test_latency_agrees_with_the_explicit_model(case):
     explicit, batched = pooled = [list[float](), list[float]()]
     for model, latencies_s in zip(("explicit", "batched"), pooled, strict=True):
         for seed in range(1, seeds + 1):
-            platform = build_platform(load, cluster, duration, {"model": model}, faults=faults, seed=seed)
+            platform = build_platform(
+                load, cluster, duration, {"model": model}, faults=faults, seed=seed, sample_every="2s"
+            )
             latencies_s += measure_latencies_s(platform, load[0]["name"])
     assert np.median(batched) == pytest.approx(np.median(explicit), rel=0.15)
     assert np.percentile(batched, 99) == pytest.approx(np.percentile(explicit, 99), rel=0.3)

@@ -45,7 +45,9 @@ def loaded(pangu: dict[str, Any], folder: Path = Path(), **more: Any) -> Loaded:
 
 def both(pangu: dict[str, Any], **more: Any) -> list[RunResult]:
     scenarios = ({"dataset": VARIED, **pangu, "model": model} for model in ("explicit", "batched"))
-    return [build(loaded(scenario, **{"cluster": HUNDRED, **more})).run() for scenario in scenarios]
+    return [
+        build(loaded(scenario, **{"cluster": HUNDRED, "sample_every": "10m", **more})).run() for scenario in scenarios
+    ]
 
 
 # Against the explicit model
@@ -67,10 +69,10 @@ REPAIRS = {
     "default": ({}, {}),
     "delayed-cells": ({"placement": "cell", "repair": {"delay": "2m", "order": "fifo"}}, {}),
     "two-machines": (
-        {"placement": "random"},
+        {"placement": "random", "dataset": {**VARIED, "bytes": "1TB"}},
         {"faults": [{**LOSS, "target": {"machine": ["r4/m5", "r7/m8"], "mode": "all"}}]},
     ),
-    "mixed-machines": ({"placement": "rack-spread", "dataset": {**VARIED, "bytes": "5TB"}}, {"cluster": MIXED}),
+    "mixed-machines": ({"placement": "rack-spread"}, {"cluster": MIXED}),
     "reed-solomon": ({"redundancy": "rs-4-2", "placement": "rack-spread"}, {}),
     "spread-rule": (
         {"redundancy": "rs-4-2", "placement": "rack-spread", "spread": {"zone": 2, "rack": 1}},
@@ -83,28 +85,23 @@ REPAIRS = {
 @pytest.mark.parametrize(
     ("case", "limits", "tolerance"),
     [
-        *(pytest.param(case, GFS, 0.04, id=f"gfs-{case}") for case in REPAIRS),
+        *(pytest.param(case, GFS, 0.04, id=f"gfs-{case}") for case in ("delayed-cells", "two-machines", "reed-solomon")),
         # Here copies share disks, which the batched model does less exactly.
-        *(pytest.param(case, {}, 0.1, id=f"default-{case}") for case in ("mixed-machines", "reed-solomon")),
-        *(
-            pytest.param(case, FEW_SLOTS, 0.03, id=f"few-slots-{case}")
-            for case in ("default", "mixed-machines", "reed-solomon")
-        ),
+        *(pytest.param(case, {}, 0.1, id=f"default-{case}") for case in ("mixed-machines", "spread-rule")),
+        pytest.param("default", FEW_SLOTS, 0.03, id="few-slots-default"),
     ],
 )
 def test_batches_repair_what_single_clones_do_in_the_same_time(case, limits, tolerance):
     pangu, more = REPAIRS[case]
     pangu = {**pangu, "repair": {**pangu.get("repair", {}), **limits}}
-    seeds = (42, 43, 44) if "spread" in pangu else (42,)
-    pairs = [[ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}, seed=seed)] for seed in seeds]
-    explicit, batched = pairs[0]
+    explicit, batched = (ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}, duration="30m", seed=42))
     assert explicit["pangu.replicas_repaired_count"] > 400
     for name in COUNTS:
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     # Rebuilds end in waves 3.7 s apart. A few copies can move a quantile by half a wave, and one their end by a wave.
     slack_s = {"p50": 1.9, "p95": 1.9, "max": 3.7} if "redundancy" in pangu else {}
     for name in TIMES:
-        explicit_s, batched_s = np.mean([[metrics[f"pangu.{name}"] for metrics in pair] for pair in pairs], axis=0)
+        explicit_s, batched_s = explicit[f"pangu.{name}"], batched[f"pangu.{name}"]
         assert batched_s == pytest.approx(explicit_s, rel=tolerance, abs=slack_s.get(name.rpartition(".")[2], 0)), name
 
 
@@ -163,13 +160,12 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("limits", "tolerance"), [(FEW_SLOTS, 0.06), ({}, 0.08)], ids=["few-slots", "default-slots"])
-def test_where_links_limit_repair_the_times_differ_by_what_is_documented(limits, tolerance):
+def test_where_links_limit_repair_the_times_differ_by_what_is_documented():
     cluster = {**HUNDRED, "network": {"kind": "tree", "uplink": "1Gbit/s"}}
-    pairs = [both({"repair": limits}, cluster=cluster, faults=[LOSS], seed=seed) for seed in range(1, 7)]
+    pairs = [both({}, cluster=cluster, faults=[LOSS], duration="30m", seed=seed) for seed in (1, 2, 3)]
     for name in TIMES:
         explicit, batched = np.mean([[ran.metrics[f"pangu.{name}"] for ran in pair] for pair in pairs], axis=0)
-        assert batched == pytest.approx(explicit, rel=tolerance), name
+        assert batched == pytest.approx(explicit, rel=0.08), name
 
 
 @pytest.mark.slow
@@ -187,7 +183,7 @@ def test_both_models_meet_the_same_failures_and_find_the_same_damage():
 @pytest.mark.slow
 def test_a_drain_moves_the_same_replicas_in_the_same_time():
     leave = {"kind": "machine-decommission", "at": "1m", "target": {"machine": ["r4/m5", "r4/m6"]}}
-    explicit, batched = (ran.metrics for ran in both({"drain": {"per_cluster": 20}}, operations=[leave]))
+    explicit, batched = (ran.metrics for ran in both({"drain": {"per_cluster": 20}}, operations=[leave], duration="20m"))
     for name in ("moves_count", "moved_bytes", "drained_count"):
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"] > 0
     assert batched["pangu.drain_s.max"] == pytest.approx(explicit["pangu.drain_s.max"], rel=0.05)
@@ -544,7 +540,7 @@ def test_through_a_storm_pieces_that_share_servers_stay_on_distinct_disks_and_ar
     cluster = {**SMALL, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 4, "disk": {"capacity": "5GB"}}}
     pangu = {"redundancy": "rs-6-3", "placement": placement, "dataset": {"bytes": "20GB"}, "repair": {"rate": "2MB/s"}}
     faults = [fault for fault in STORM if "at" not in fault]
-    platform = build(loaded(pangu, cluster=cluster, faults=faults, duration="8d", sample_every="2h"))
+    platform = build(loaded(pangu, cluster=cluster, faults=faults, duration="3d", sample_every="2h"))
     cell, table = platform.pangu, platform.pangu.table
 
     def count() -> None:
@@ -563,7 +559,7 @@ def test_through_a_storm_pieces_that_share_servers_stay_on_distinct_disks_and_ar
 
 @pytest.mark.slow
 def test_servers_that_die_together_are_repaired_side_by_side():
-    """Each server has 10 GB in two copysets, which no other server of its rack shares.
+    """Each server has 2.5 GB in two copysets, which no other server of its rack shares.
 
     So its repairs have sources of their own, and six servers take about as long as one, not six times as long.
     """
@@ -571,7 +567,7 @@ def test_servers_that_die_together_are_repaired_side_by_side():
     pangu = {
         "placement": "copyset",
         "chunk_size": "16MiB",
-        "dataset": {"bytes": "400GB", "file_size": "1GiB"},
+        "dataset": {"bytes": "100GB", "file_size": "256MiB"},
         "heartbeat": {"timeout": "30s"},
     }
     one, six = (

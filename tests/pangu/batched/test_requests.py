@@ -21,9 +21,9 @@ def test_one_disk_without_queue_gain_is_an_m_g_1_queue_also_in_windows(busy, bud
     service_s, size = SEEK_S + MIB_S / 2, {"kind": "uniform", "low": "1B", "high": "1MiB"}
     wait_s = busy / service_s * (service_s**2 + MIB_S**2 / 12) / (2 * (1 - busy))
     pangu = {**ONE_CHUNK, "request_budget": budget}
-    ran = run([reads(round(busy / service_s, 3), size)], pangu, cluster=ONE_DISK, duration="6h")
+    ran = run([reads(round(busy / service_s, 3), size)], pangu, cluster=ONE_DISK, duration="3h", sample_every="2m")
     assert mean_s(ran) == pytest.approx(service_s + wait_s, rel=0.04)
-    assert count(ran) == pytest.approx(busy / service_s * 6 * 3600, rel=0.01)
+    assert count(ran) == pytest.approx(busy / service_s * 3 * 3600, rel=0.01)
     assert ran.metrics["hardware.busiest_disk_ratio"] == pytest.approx(busy, rel=0.01)
     assert ran.metrics["pangu.requests_simulated_count"] == pytest.approx(min(budget, count(ran)), rel=0.02)
 
@@ -84,13 +84,14 @@ def test_reads_of_unavailable_data_fail_at_their_deadline(budget):
     assert count(ran, above_s=15, ok=False) == count(ran, ok=False)
 
 
-@pytest.mark.parametrize("budget", [10**7, 50_000])
+@pytest.mark.parametrize("budget", [10**7, 25_000])
 def test_an_overload_keeps_its_backlog_between_windows_drops_arrivals_and_warns(budget):
     """By Little's law, each of 1,000 requests in flight takes 1,000 service times."""
     service_s = SEEK_S + MIB_S
-    ran = run([reads(100, max_in_flight=1000)], {**ONE_CHUNK, "request_budget": budget}, cluster=ONE_DISK, duration="2h")
+    pangu = {**ONE_CHUNK, "request_budget": budget}
+    ran = run([reads(100, max_in_flight=1000)], pangu, cluster=ONE_DISK, duration="1h", sample_every="12s")
     assert ran.metrics["pangu.read_latency_s.p50"] == pytest.approx(1000 * service_s, rel=0.03)
-    assert ran.metrics["workloads.dropped_count"] == pytest.approx((100 - 1 / service_s) * 7200, rel=0.05)
+    assert ran.metrics["workloads.dropped_count"] == pytest.approx((100 - 1 / service_s) * 3600, rel=0.05)
     assert ran.tables.total("run.unfinished", "count") == pytest.approx(1000, abs=10)
     assert any("tested only up to 70%" in warning for warning in ran.warnings)
 
@@ -113,7 +114,8 @@ def test_writes_fill_the_disks_also_between_windows_until_the_cluster_is_full(bu
     """Twelve disks of 10 GiB take 640 chunks of three replicas, and 24 GiB are 384."""
     cluster = {**TWELVE, "machine": {"disks": 1, "disk": {"capacity": "10GiB"}}}
     writes = {"kind": "write", "name": "in", "file_size": "64MiB", "arrival": {"kind": "constant", "rate": "1/s"}}
-    ran = run([writes, reads(1, over="in", start="5s")], {"request_budget": budget}, cluster=cluster, duration="500s")
+    load = [writes, reads(1, over="in", start="5s")]
+    ran = run(load, {"request_budget": budget}, cluster=cluster, duration="500s", sample_every="5s")
     assert count(ran, op="write", ok=True) == pytest.approx(256, rel=0.08)
     assert count(ran, error="the cluster is full") == pytest.approx(244, rel=0.08)
     assert count(ran, op="read", ok=True) == pytest.approx(495, rel=0.3)

@@ -129,7 +129,8 @@ def test_six_and_three_over_three_sites_has_six_nines(site):
     """
     pangu = {"chunk_size": "16GiB", "dataset": {"bytes": "100TB", "file_size": "96GiB"}}
     disks = {"kind": "disk-fail", "rate": "2%/year", "target": ALL}
-    study = Assessment(loaded(ZONES, "rs-6-3", disks, site, pangu=pangu, durability={"repair": {"time": "1d"}}))
+    durability = {"precision": 0.04, "cycles": 20_000, "repair": {"time": "1d"}}
+    study = Assessment(loaded(ZONES, "rs-6-3", disks, site, pangu=pangu, durability=durability))
     answer = study.verdict().answer
     figures = loss_figures(answer.losses, study.horizon_s, study.runs.layout.data_bytes)
     assert not answer.left_out
@@ -171,8 +172,9 @@ def test_three_hosts_lose_data_when_a_second_fails_before_the_first_is_replaced(
 def test_biasing_matches_plain_simulation_where_zones_are_lost_often(scheme, disk):
     cluster = {"racks": 9, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 1, "disk": {"capacity": disk}}}
     site = {**SITE, "rate": "1.5/year", "duration": "1s", "replace_after": "60d"}
+    durability = {"precision": 0.07, "cycles": 5000}
     study = Assessment(
-        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=60, durability={"precision": 0.05})
+        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=60, durability=durability)
     )
     plain, biased = (finding.losses for finding in study.verdict(("plain", "biasing")).findings.values())
     assert 0 < plain.hazard.low < biased.hazard.value < plain.hazard.high

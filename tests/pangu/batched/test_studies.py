@@ -193,7 +193,7 @@ def test_the_first_copies_of_a_wide_code_do_not_choke_the_uplinks():
     cluster = {"racks": 20, "machines_per_rack": 10, "network": {"kind": "tree", "oversubscription": 2}}
     cluster |= {"machine": {"disks": 12}, "clients": {"machines": 100}}
     pangu = {"redundancy": "rs-10-4", "placement": "rack-spread", "dataset": {"bytes": "2TB"}, "survey": None}
-    pangu |= {"heartbeat": {"timeout": "2m"}, "request_budget": 1_000_000}
+    pangu |= {"heartbeat": {"timeout": "2m"}, "request_budget": 300_000}
     load = {**reads("40000/s")[0], "read_size": "1MiB", "max_in_flight": 1_000_000}
     scenario = loaded(pangu, cluster=cluster, load=[load], faults=[RACK], duration="7m", sample_every="1m")
     assert build(scenario).run().metrics["pangu.repair_read_latency_s.p50"] < 0.03

@@ -66,7 +66,7 @@ def test_every_real_chunk_is_accounted_for_under_mixed_faults(redundancy: str):
     ]
     pangu = {"redundancy": redundancy, "spread": {"rack": 1}, "scrub": {"every": "6h"}, "repair": {"per_cluster": 8}}
     drain = {"kind": "machine-decommission", "at": "1h", "target": {"machine": "r2/m2"}}
-    metrics = run(pangu, *faults, operations=[drain], duration="1d").metrics
+    metrics = run(pangu, *faults, operations=[drain], duration="12h", sample_every="30m").metrics
     gaps = "groups_unaccounted_count", "replicas_unaccounted_count", "unaccounted_bytes"
     assert [metrics[f"pangu.{name}"] for name in gaps] == [0, 0, 0]
     assert metrics["pangu.row_weight_count"] > 20

@@ -20,7 +20,7 @@ MIB = 1 << 20
 
 
 def run_case(name: str, *settings: str) -> RunResult:
-    ran = build(load(CASES / f"{name}.yaml", overrides=("pangu.model=batched", *settings))).run()
+    ran = build(load(CASES / f"{name}.yaml", overrides=("pangu.model=batched", "sample_every=10s", *settings))).run()
     assert_balanced(ran)
     return ran
 

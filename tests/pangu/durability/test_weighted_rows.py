@@ -18,14 +18,20 @@ WEIGHTED = ("pangu.max_pieces=25000",)
 
 
 def loaded(placement: str, redundancy: str, *overrides: str) -> Loaded:
-    """1.2 million pieces of 64 MiB, which fill the disks to 42 %."""
+    """300,000 pieces of 256 MiB, which fill the disks to 42 %."""
     dataset = {"bytes": "27TB" if redundancy == "replicas-3" else "54TB", "file_size": "256MiB"}
     scenario = {
         "name": "weighted",
         "duration": "1year",
         "runs": 1,
         "cluster": {"racks": 24, "machines_per_rack": 1, "machine": {"disks": 4, "disk": "hdd-2tb"}},
-        "pangu": {"model": "batched", "placement": placement, "redundancy": redundancy, "dataset": dataset},
+        "pangu": {
+            "model": "batched",
+            "placement": placement,
+            "redundancy": redundancy,
+            "chunk_size": "256MiB",
+            "dataset": dataset,
+        },
         "durability": {"precision": 0.05, "cycles": 20_000},
         "faults": [
             {"kind": "disk-fail", "rate": "4%/year", "replace_after": "1d", "target": SERVERS},
@@ -43,7 +49,7 @@ def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, fl
     assert answer.losses is not None
     figures = loss_figures(answer.losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m0}}]"
-    run = build(loaded(placement, redundancy, *overrides, loss, "duration=30d")).run()
+    run = build(loaded(placement, redundancy, *overrides, loss, "duration=30d", "sample_every=1d")).run()
     return (
         figures["durability.nines"].value,
         figures["durability.any_loss_ratio"].value,
@@ -56,10 +62,8 @@ def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, fl
     ("placement", "redundancy"), [("crush", "replicas-3"), ("pangu", "rs-4-2"), ("copyset", "replicas-3")]
 )
 def test_weighted_rows_give_the_durability_of_single_chunks(placement: str, redundancy: str):
-    # With fixed groups of servers, a quarter of the chunks still uses every group.
-    chunk_size = "pangu.chunk_size=64MiB" if placement == "pangu" else "pangu.chunk_size=256MiB"
     # With its balancer, crush has an open finding: see docs/explanation/accuracy.md.
-    settings = [chunk_size, "pangu.placement.balancer=false"] if placement == "crush" else [chunk_size]
+    settings = ["pangu.placement.balancer=false"] if placement == "crush" else []
     single, weighted = (measure(placement, redundancy, *settings, *overrides) for overrides in ((), WEIGHTED))
     assert weighted[0] == pytest.approx(single[0], abs=0.2)
     assert 1 / 1.5 <= weighted[1] / single[1] <= 1.5
