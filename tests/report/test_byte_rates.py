@@ -95,6 +95,7 @@ def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, nam
     _, result = _run("fuxi={}", "ots={}", "oss={}", load, "duration=20s", "warmup=10s")
     disk_rate = result.tables.growth("hardware.traffic", "bytes", link_class=link_class) / 10
     assert disk_rate > 50e6
+    assert 20 * result.metrics[name] < 20e9, "the object must outlast the run"
     assert copies * result.metrics[name] == pytest.approx(disk_rate, rel=0.1)
 
 

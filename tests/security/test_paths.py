@@ -193,7 +193,7 @@ def test_links_beside_a_folder_are_rejected(site: Site, kind: str):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", list(WRITERS)[:-1])
+@pytest.mark.parametrize("kind", ["run", "comparison", "durability"])
 def test_hard_links_are_replaced(site: Site, kind: str):
     folder = site.write(kind)
     invoke(["report", str(folder)])

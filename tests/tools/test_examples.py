@@ -88,7 +88,16 @@ def test_only_changed_or_failed_examples_run_again(queue: Path, tmp_path: Path, 
 def test_an_expected_failure_does_not_change_the_exit_code(
     command: str, queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ):
-    arguments = [command, str(_extend(queue, SWEEP)), "--runs=2", "-j1", "--no-figures", "-q", "-o", str(tmp_path / "out")]
+    arguments = [
+        command,
+        str(_extend(queue, SWEEP)),
+        "--runs=2",
+        "-j1",
+        "--no-figures",
+        "-q",
+        "-o",
+        str(tmp_path / "out"),
+    ]
     assert invoke(arguments) == ExitCode.FAILED
     assert "FAILED" in capsys.readouterr().out
     _extend(queue, _failure("20s"))

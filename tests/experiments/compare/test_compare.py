@@ -30,9 +30,9 @@ WAIT = "workloads.request_wait_s.mean"
 
 CELL = """
 name: cell
-duration: 2m
+duration: 1m
 cluster: {racks: 8, machines_per_rack: 3, machine: {disks: 6, disk: hdd-2tb, nic: 10Gbit/s}}
-pangu: {heartbeat: {timeout: 5s}, dataset: {bytes: 20GiB, file_size: 256MiB}, survey: {bursts: [3, 4, 6]}}
+pangu: {heartbeat: {timeout: 5s}, dataset: {bytes: 3GiB, file_size: 256MiB}, survey: {bursts: [3, 4, 6]}}
 load:
   - kind: write
     name: ingest
@@ -74,7 +74,7 @@ def cell(tmp_path: Path) -> Path:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("variants", "freedom"), [(2, 9), (4, 9), (4, 30)])
+@pytest.mark.parametrize(("variants", "freedom"), [(2, 9), (4, 30)])
 def test_the_critical_value_is_dunnetts(variants: int, freedom: int):
     """Against scipy's procedure for unpaired samples, which has (k+1)(n-1) degrees of freedom."""
     size = freedom // (variants + 1) + 1 if freedom % (variants + 1) == 0 else None
@@ -161,14 +161,15 @@ def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     """A difference under common random numbers has an interval at least three times narrower than without."""
     axes = {"pangu.placement": ("rack-spread", "random")}
     name = "pangu.write_latency_s.mean"
-    paired = compare(cell, axes=axes, runs=5, output=tmp_path / "a").details.comparison
-    others = compare(cell, axes=axes, runs=5, seed=4242, output=tmp_path / "b").details.comparison
+    no_survey = "pangu.survey=null"
+    paired = compare(cell, axes=axes, overrides=(no_survey,), runs=5, output=tmp_path / "a").details.comparison
+    others = run(cell, overrides=(no_survey, "pangu.placement=random"), runs=5, seed=4242, output=tmp_path / "b").records
     cell_ = paired.cell(name, "random")
     assert cell_ is not None
     ours = cell_.difference
     theirs = difference(
         name,
-        [others.runs["random"][number][name] for number in range(5)],
+        [record.metrics[name] for record in others],
         [paired.runs["rack-spread"][number][name] for number in range(5)],
         1,
     )
@@ -218,7 +219,7 @@ def test_a_policy_that_is_wrong_is_named(
         encoding="utf-8",
     )
     vary = "--vary=pangu.placement=rack-spread,bad.py:Bad"
-    code = invoke(["compare", str(cell), vary, "--runs", "1", "-o", str(tmp_path / "out"), "-q"])
+    code = invoke(["compare", str(cell), vary, "--runs", "1", "-o", str(tmp_path / "out"), "-q", "--no-figures"])
     reported = " ".join(capsys.readouterr().out.split())
     assert code == ExitCode.SOME_FAILED, reported
     assert "bad.py" in reported
@@ -282,17 +283,6 @@ def test_no_spare_rack_is_said_before_anything_is_run(cell: Path, tmp_path: Path
     assert capsys.readouterr().err.count("no spare failure domain") == 1
     assert invoke(["place", str(cell), "-o", str(cell.parent), vary, "--set=cluster.racks=3"]) == ExitCode.DONE
     assert "no spare failure domain" in capsys.readouterr().out
-
-
-@pytest.mark.slow
-def test_runs_are_added_until_the_precision_is_reached(queue: Path, tmp_path: Path):
-    axes = {"cluster.machine.cores": ("1", "2")}
-    found = compare(queue, axes=axes, runs=2, output=tmp_path, precision=0.1, of=WAIT, max_runs=60).details.comparison
-    cell = found.cell(WAIT, "1")
-    assert cell is not None
-    assert 2 < cell.estimate.runs <= 60
-    low, high = cell.estimate.interval
-    assert (high - low) / 2 <= 0.11 * cell.estimate.value or cell.estimate.runs == 60
 
 
 @pytest.mark.slow

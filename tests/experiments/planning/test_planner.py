@@ -275,8 +275,10 @@ def test_a_plan_buys_no_machines_for_nines_that_a_policy_gives(tmp_path: Path) -
 @pytest.mark.slow
 def test_a_steady_write_load_does_not_fill_the_cluster(tmp_path: Path) -> None:
     """50.5 GB x 3 fit into 5 x 40 GB x 0.8, and a write takes about a second."""
-    decision = plan(TEST_DATA / "plans" / "writes-fill-cluster.yaml", runs=2, output=tmp_path).details
-    assert (decision.chosen.is_today, decision.chosen.candidate.units) == (True, 0)
+    path = TEST_DATA / "plans" / "writes-fill-cluster.yaml"
+    # Without deletion, 250 writes would fill the five machines.
+    decision = plan(path, overrides=(KEEP,), runs=2, confirm=False, output=tmp_path).details
+    assert (decision.chosen.candidate.units, decision.chosen.candidate.verdict) == (0, "met")
 
 
 @pytest.mark.slow

@@ -49,7 +49,7 @@ def _alter_entries(document: dict[str, Any]) -> Iterator[tuple[str, dict[str, An
     yield "added", document | {"added": 1}
     if runs := document.get("runs_finished"):
         for key, altered in _alter_entries(runs[0]):
-            yield key, document | {"runs_finished": [altered, *runs[1:]]}
+            yield f"runs_finished.{key}", document | {"runs_finished": [altered, *runs[1:]]}
 
 
 def _alter_file(path: Path) -> None:
@@ -59,11 +59,9 @@ def _alter_file(path: Path) -> None:
         path.write_text(re.sub(r"\d", lambda digit: str(int(digit[0]) % 9 + 1), path.read_text(), count=1))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("kind", "options"), [("run", {"events": "lines"}), ("sweep", {"axes": AXES})])
-def test_every_file_and_every_entry_is_compared(kind: str, options: dict[str, Any], queue: Path, tmp_path: Path) -> None:
-    original = study(kind, queue, overrides=("duration=1s",), output=tmp_path, **options).directory
-    copy = Path(shutil.copytree(original, tmp_path / "copy"))
+def _list_unnoticed_changes(original: Path, copy: Path, tried: set[tuple[str, ...]]) -> Iterator[str]:
+    """Yield the changes that pass. Entries and kinds of files that are in ``tried`` are skipped; the others are added."""
+    shutil.copytree(original, copy)
 
     def verify_and_restore() -> bool:
         code = invoke(["verify", str(copy), "-q"])
@@ -71,26 +69,40 @@ def test_every_file_and_every_entry_is_compared(kind: str, options: dict[str, An
         shutil.copytree(original, copy, dirs_exist_ok=True)
         return code == ExitCode.DONE
 
+    def is_new(*change: str) -> bool:
+        was_tried = change in tried
+        tried.add(change)
+        return not was_tried
+
     _update_hashes(copy)
     assert verify_and_restore()
-    unnoticed = set()
     for name in ("manifest.json", "plan.json"):
         for key, altered in _alter_entries(json.loads((original / name).read_text())):
-            if key in UNCOMPARED:
+            if key.removeprefix("runs_finished.") in UNCOMPARED or not is_new(name, key):
                 continue
             (copy / name).write_text(json.dumps(altered))
             if name == "plan.json":
                 _update_hashes(copy)
             if verify_and_restore():
-                unnoticed.add(f"{name}: {key}")
-    name_by_kind = {re.sub(r"facts/.*|=\d+", "", name): name for name in list_files(original) if name != "manifest.json"}
-    for name in name_by_kind.values():
+                yield f"{name}: {key}"
+    for name in list_files(original):
+        if name == "manifest.json" or not is_new(re.sub(r"facts/.*|(?<=runs/)[^/]*/run=\d+", "", name)):
+            continue
         for change in (_alter_file, Path.unlink):
             change(copy / name)
             _update_hashes(copy)
             if verify_and_restore():
-                unnoticed.add(f"{name}: {change.__name__}")
-    assert not unnoticed
+                yield f"{name}: {change.__name__}"
+
+
+@pytest.mark.slow
+def test_every_file_and_every_entry_is_compared(queue: Path, tmp_path: Path) -> None:
+    tried: set[tuple[str, ...]] = set()
+    for kind, options in (("run", {"events": "lines"}), ("sweep", {"axes": AXES})):
+        original = study(kind, queue, overrides=("duration=1s",), output=tmp_path, **options).directory
+        assert not list(_list_unnoticed_changes(original, tmp_path / f"copy-of-{kind}", tried))
+        # These describe the points, of which a run has only one.
+        tried -= {(name, key) for name in ("manifest.json", "plan.json") for key in ("axes", "points", "variants")}
 
 
 def test_the_uncompared_entries_are_documented(queue: Path, tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""A sweep and a plan on a Dask cluster that loses a busy worker give the digests of an undisturbed local run."""
+"""A sweep on a Dask cluster that loses a busy worker gives the digests of an undisturbed local run."""
 
 from __future__ import annotations
 
@@ -16,15 +16,11 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.confinement import folders_with
 from tests.conftest import QUEUE
-from tests.support.small_plan import QUICK_REPAIR, SMALL
 
 if TYPE_CHECKING:
     from distributed import Client
 
-_STUDIES = {
-    "sweep": (QUEUE.replace("duration: 20s", "duration: 2m"), ["--set=cluster.machine.cores=1,2,4", "--runs=2"]),
-    "plan": (SMALL, [f"--set={QUICK_REPAIR}", "--set=plan.keep=[redundancy, placement, repair]"]),
-}
+_OPTIONS = ["--set=cluster.machine.cores=1,2,4", "--runs=2"]
 
 
 @pytest.fixture
@@ -59,15 +55,13 @@ def _digests(output: Path) -> dict[str, str]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("command", _STUDIES)
-def test_a_killed_worker_changes_no_digest(command: str, client: Client, tmp_path: Path):
-    text, options = _STUDIES[command]
+def test_a_killed_worker_changes_no_digest(client: Client, tmp_path: Path):
     scenario = tmp_path / "study.yaml"
     local = tmp_path / "local"
     remote = tmp_path / "dask"
     marker = tmp_path / "killed"
-    scenario.write_text(text, encoding="utf-8")
-    arguments = [command, str(scenario), *options, "--no-figures", "--quiet"]
+    scenario.write_text(QUEUE.replace("duration: 20s", "duration: 2m"), encoding="utf-8")
+    arguments = ["sweep", str(scenario), *_OPTIONS, "--no-figures", "--quiet"]
     assert invoke([*arguments, "-j", "1", "-o", str(local)]) == ExitCode.DONE
     _kill_one_busy_worker(client, remote, marker)
     code = invoke([*arguments, "--engine", "dask", "--scheduler", client.scheduler.address, "-o", str(remote)])

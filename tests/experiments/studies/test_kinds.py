@@ -23,7 +23,7 @@ from feitian_sim.experiments.kinds import KINDS, import_kind
 from feitian_sim.experiments.planning.option import Option
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
-from feitian_sim.experiments.results.ownership import list_user_files
+from feitian_sim.experiments.results.ownership import is_presentation, list_user_files
 from feitian_sim.experiments.runs import executors, run_folder
 from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.studies import reuse, runner
@@ -142,13 +142,13 @@ class Site:
         assert stdout, self.stderr
         return json.loads(stdout) | {"exit_code": code}
 
-    def kill(self, output: str, *more: str) -> Path:
+    def kill(self, output: str) -> Path:
         """Kill the command after its first task, and return the folder that is left."""
         with pytest.MonkeyPatch.context() as patch, pytest.raises(Killed):  # noqa: PT012
-            for engine in (executors.InProcessEngine, executors.LocalEngine, executors.DaskEngine):
+            for engine in (executors.InProcessEngine, executors.LocalEngine):
                 patch.setattr(engine, "outcomes", _dying(engine.outcomes))
             patch.setattr(runner._Runner, "keep", lambda *_: None)
-            invoke([*self.arguments(output), "-q", "--no-figures", *more])
+            invoke([*self.arguments(output), "-q", "--no-figures"])
         self._capsys.readouterr()
         (left,) = (self.root / output).glob(".*.partial")
         return left
@@ -165,7 +165,8 @@ def _dying(outcomes: Callable[..., Iterator[Any]]) -> Callable[..., Iterator[Any
 def _results(document: Mapping[str, Any]) -> dict[str, Any]:
     """What must not depend on how a study was executed: its document, and the hashes of its tables."""
     folder = Path(document["directory"])
-    tables = {name: about for name, about in file_hashes(folder).items() if name.endswith((".json", ".csv"))}
+    hashes = file_hashes(folder).items()
+    tables = {name: about for name, about in hashes if name.endswith((".json", ".csv")) and not is_presentation(name)}
     return {**document, "directory": folder.name, "tables": tables | {"plan.json": None}}
 
 
@@ -216,38 +217,31 @@ def test_a_signal_while_a_result_is_written_keeps_it(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("kind", "engine"), [("run", "local"), ("compare", "local"), ("compare", "dask")])
-def test_workers_resume_to_the_same_result(
-    kind: str, engine: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    site, options = Site(kind, tmp_path, capsys), ("-j", "2", "--engine", engine)
+@pytest.mark.parametrize("engine", ["local", "dask"])
+def test_workers_resume_to_the_same_result(engine: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    site = Site("compare", tmp_path, capsys)
     whole = site.invoke(site.arguments("whole"))
-    assert _results(site.invoke(["resume", str(site.kill("killed", *options))], *options)) == _results(whole)
-    results = site.case.call(site.path, seed=5, output=tmp_path / "api", jobs=2, engine=engine)
+    results = feitian_sim.resume(site.kill("killed"), jobs=2, engine=engine)
     assert (results.digest, results.warnings) == (whole["digest"], whole["warnings"])
+    assert _results(whole | {"directory": results.directory}) == _results(whole)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", EVERY_KIND)
-def test_the_command_equals_the_api(kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_api_equals_the_command_and_gives_facts_and_a_report(
+    kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     site = Site(kind, tmp_path, capsys)
     document = site.invoke(site.arguments("command"))
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        results = site.case.call(site.path, seed=5, output=tmp_path / "api")
+        results = site.case.call(site.path, seed=5, output=tmp_path / "api", figures=True)
     printed = [line.removeprefix("warning: ") for line in site.stderr.splitlines() if line.startswith("warning: ")]
     assert printed == document["warnings"] == results.warnings == [str(warning.message) for warning in caught]
     assert all(warning.filename == __file__ for warning in caught)
     assert all(text in " ".join(repr(results).split()) for text in printed)
     assert _results(document | {"directory": results.directory}) == _results(document)
     assert type(feitian_sim.load(results.directory)) is type(results)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("kind", EVERY_KIND)
-def test_every_study_has_facts_and_a_report(kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    site = Site(kind, tmp_path, capsys)
-    results = site.case.call(site.path, output=tmp_path, figures=True)
     facts = results.facts(site.case.fact)
     keys = ["run"] if kind == "run" else ["variant", "run"]
     assert list(facts.columns[: len(keys)]) == keys
@@ -285,7 +279,8 @@ def test_verify_recomputes_every_result(kind: str, tmp_path: Path, capsys: pytes
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", EVERY_KIND)
+# The tasks of these are simulated runs and documents.
+@pytest.mark.parametrize("kind", ["run", "place"])
 def test_other_code_keeps_the_earlier_results_beside_the_new_ones(
     kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

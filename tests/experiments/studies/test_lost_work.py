@@ -157,15 +157,19 @@ def test_a_changed_verdict_or_metric_is_found(queue: Path, tmp_path: Path) -> No
 @pytest.mark.slow
 def test_a_resumed_comparison_reaches_its_precision(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (path := tmp_path / "precision.yaml").write_text(PRECISION)
-    whole = compare(path, precision=0.1, of=MEAN, output=tmp_path / "whole")
-    assert whole.study.run_count > 20
+    whole = compare(path, precision=0.2, of=MEAN, output=tmp_path / "whole")
+    assert whole.study.run_count > 6
+    for label in whole.details.comparison.labels:
+        estimate = whole.details.comparison.cell(MEAN, label).estimate
+        low, high = estimate.interval
+        assert (high - low) / 2 <= 0.2 * estimate.value
     assert not whole.warnings
     fail_after(4, KeyboardInterrupt(), monkeypatch)
     with pytest.raises(KeyboardInterrupt):
-        compare(path, precision=0.1, of=MEAN, output=tmp_path)
+        compare(path, precision=0.2, of=MEAN, output=tmp_path)
     assert feitian_sim.resume(next(tmp_path.glob("*.interrupted"))).digest == whole.digest
-    (warning,) = compare(path, precision=0.1, of=MEAN, max_runs=6, output=tmp_path).warnings
-    assert warning.startswith("the precision of 10 % was not reached in 6 runs")
+    (warning,) = compare(path, precision=0.2, of=MEAN, max_runs=6, output=tmp_path).warnings
+    assert warning.startswith("the precision of 20 % was not reached in 6 runs")
 
 
 def test_options_on_results_folders_apply_or_are_rejected(

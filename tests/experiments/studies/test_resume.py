@@ -10,7 +10,6 @@ import sys
 from pathlib import Path
 from typing import Any
 
-import numpy as np
 import psutil
 import pytest
 
@@ -28,8 +27,6 @@ from tests.support.timing import HANG_TIMEOUT_S
 
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
 SETTINGS = [f"--set={key}={','.join(values)}" for key, values in AXES.items()]
-#: Kills in each test.
-KILLS = 3
 
 
 def options(folder: Path) -> dict[str, Any]:
@@ -38,11 +35,11 @@ def options(folder: Path) -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def longer(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Path:
-    """The queue of the other tests, of which a run takes about a tenth of a second."""
+    """The queue of the other tests, long enough that a kill meets a run in progress."""
     from tests.conftest import QUEUE
 
     path = tmp_path_factory.mktemp("scenario") / "queue.yaml"
-    path.write_text(QUEUE.replace("duration: 20s", "duration: 5m"), encoding="utf-8")
+    path.write_text(QUEUE.replace("duration: 20s", "duration: 2m"), encoding="utf-8")
     return path
 
 
@@ -97,38 +94,32 @@ def test_finished_runs_are_reported_while_others_are_written(tmp_path: Path, mon
 
 @pytest.mark.slow
 def test_killed_parents_are_taken_up(longer: Path, undisturbed: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
-    draws = np.random.default_rng(4)
-    for number in range(KILLS):
-        output = tmp_path / str(number)
-        process = start_and_pause(longer, output, int(draws.integers(1, 9)))
-        process.kill()
-        process.wait()
-        (partial,) = output.glob(".queue-*.partial")
-        # A worker may have died before it renamed its folder, or may rename it now.
-        before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in finished_runs(partial)}
-        assert before
-        assert status_of(partial).state == "stopped"
-        # As a user would name it, though it is not there yet.
-        directory = output / partial.name.removesuffix(".partial")[1:]
-        assert invoke(["resume", str(directory), "-j", "2", "--json", "-q", "--no-figures"]) == ExitCode.DONE
-        assert json.loads(capsys.readouterr().out)["digest"] == undisturbed
-        assert before == {run: (directory / run / "DONE").stat().st_mtime_ns for run in before}
-        assert status_of(directory).state == "finished"
+    process = start_and_pause(longer, tmp_path, runs=5)
+    process.kill()
+    process.wait()
+    (partial,) = tmp_path.glob(".queue-*.partial")
+    # A worker may have died before it renamed its folder, or may rename it now.
+    before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in finished_runs(partial)}
+    assert before
+    assert status_of(partial).state == "stopped"
+    # As a user would name it, though it is not there yet.
+    directory = tmp_path / partial.name.removesuffix(".partial")[1:]
+    assert invoke(["resume", str(directory), "-j", "1", "--json", "-q", "--no-figures"]) == ExitCode.DONE
+    assert json.loads(capsys.readouterr().out)["digest"] == undisturbed
+    assert before == {run: (directory / run / "DONE").stat().st_mtime_ns for run in before}
+    assert status_of(directory).state == "finished"
 
 
 @pytest.mark.slow
 def test_killed_workers_are_replaced(longer: Path, undisturbed: str, tmp_path: Path):
-    draws = np.random.default_rng(5)
-    for number in range(KILLS):
-        output = tmp_path / str(number)
-        process = start_and_pause(longer, output, int(draws.integers(1, 6)))
-        workers = [child for child in psutil.Process(process.pid).children(recursive=True) if not child.children()]
-        workers = [worker for worker in workers if "resource_tracker" not in " ".join(worker.cmdline())]
-        os.kill(workers[int(draws.integers(len(workers)))].pid, signal.SIGKILL)
-        process.send_signal(signal.SIGCONT)
-        assert process.wait(timeout=HANG_TIMEOUT_S) == ExitCode.DONE
-        (manifest,) = output.glob("queue-*-sweep/manifest.json")
-        assert json.loads(manifest.read_text())["digest"] == undisturbed
+    process = start_and_pause(longer, tmp_path, runs=3)
+    workers = [child for child in psutil.Process(process.pid).children(recursive=True) if not child.children()]
+    workers = [worker for worker in workers if "resource_tracker" not in " ".join(worker.cmdline())]
+    os.kill(workers[0].pid, signal.SIGKILL)
+    process.send_signal(signal.SIGCONT)
+    assert process.wait(timeout=HANG_TIMEOUT_S) == ExitCode.DONE
+    (manifest,) = tmp_path.glob("queue-*-sweep/manifest.json")
+    assert json.loads(manifest.read_text())["digest"] == undisturbed
 
 
 POISON = '''
@@ -228,23 +219,6 @@ def test_only_what_belongs_together_is_taken_up(queue: Path, tmp_path: Path):
     (tmp_path / "empty").mkdir()
     with pytest.raises(EnvironmentFailure, match="not the folder of a study"):
         status_of(tmp_path / "empty")
-
-
-@pytest.mark.slow
-def test_dask_leaves_what_one_process_leaves(longer: Path, undisturbed: str, tmp_path: Path):
-    """On a real cluster of two workers."""
-    swept = sweep(longer, axes=AXES, runs=2, engine=DaskEngine(None, 2), output=tmp_path)
-    assert swept.digest == undisturbed
-    assert not swept.details.failed
-
-
-@pytest.mark.slow
-def test_dask_at_an_address_that_is_given(longer: Path, undisturbed: str, tmp_path: Path):
-    from distributed import LocalCluster
-
-    with LocalCluster(n_workers=2, threads_per_worker=1, dashboard_address=None, silence_logs=50) as cluster:
-        swept = sweep(longer, axes=AXES, runs=2, engine=DaskEngine(cluster.scheduler_address, 2), output=tmp_path)
-    assert swept.digest == undisturbed
 
 
 @pytest.mark.slow

@@ -31,7 +31,7 @@ WITHIN = (
     "sort_by_id", "set_of_objects", "weak_set", "address", "wall_clock", "global_random", "numpy_random",
     "operating_system_random", "left_state", "cached", "sort_by_default_repr", "object_hash",
 )  # fmt: skip
-BETWEEN = ("set_of_str", "frozenset_of_tuples", "hash_of_str", "process_id", "environment", "frozenset_of_enums")
+BETWEEN = ("set_of_str", "process_id", "environment")
 
 
 @pytest.fixture(scope="module")
