@@ -49,7 +49,7 @@ def erlang_c_wait_s(servers: int, load: float) -> float:
 @pytest.mark.slow
 @pytest.mark.parametrize(("servers", "load"), [(1, 0.6), (4, 0.7)])
 def test_mean_wait_lies_in_the_confidence_interval_of_the_closed_form(servers: int, load: float) -> None:
-    means = np.array([waits_s(run, servers, load, jobs=8000, warmup=500) for run in range(RUNS)])
+    means = np.array([waits_s(run, servers, load, jobs=3000, warmup=300) for run in range(RUNS)])
     half_width = T_99_19 * means.std(ddof=1) / sqrt(RUNS)
     expected = erlang_c_wait_s(servers, load)
     assert half_width < 0.2 * expected

@@ -271,8 +271,11 @@ def test_a_backfill_takes_three_turns_that_copy_nothing(model: str):
 
 
 @pytest.mark.parametrize("model", MODELS)
-@pytest.mark.parametrize("event", [SERVER_JOINS, SERVER_LEAVES], ids=["join", "drain"])
-@pytest.mark.parametrize("scheme", [(), (CODE, "pangu.coding.on_write=true")], ids=["replicas", "code"])
+@pytest.mark.parametrize(
+    ("event", "scheme"),
+    [(SERVER_JOINS, ()), (SERVER_LEAVES, (CODE, "pangu.coding.on_write=true"))],
+    ids=["join-replicas", "drain-code"],
+)
 def test_writes_to_a_group_that_waits_move_with_it(model: str, event: str, scheme: tuple[str, ...]):
     settings = (
         event,

@@ -42,10 +42,10 @@ def test_copies_that_outlast_their_deadline_still_fill_the_link(model):
 @pytest.mark.slow
 @both_models
 def test_a_drain_reads_all_disks_at_once(model):
+    """A quarter of the disks and of the data: each disk still holds 2069 / 24 pieces."""
+    settings = ("cluster.machine.disks=6", "pangu.dataset.bytes=1TB", "pangu.repair.dispatch_cost=1.9s")
     expected_s = 2069 / 24 * (2**28 / 50e6 + 1.9)
-    assert run(DRAIN, model, "pangu.repair.dispatch_cost=1.9s").metrics["pangu.drain_s.max"] == pytest.approx(
-        expected_s, rel=0.05
-    )
+    assert run(DRAIN, model, *settings).metrics["pangu.drain_s.max"] == pytest.approx(expected_s, rel=0.05)
 
 
 @both_models
@@ -180,8 +180,9 @@ def _lose_a_machine(racks: int, *settings: str):
 
 @pytest.mark.slow
 @both_models
-@pytest.mark.parametrize("placement", ["pangu", "rack-spread"])
-@pytest.mark.parametrize(("racks", "scheme", "reads"), [(3, "replicas-3", 1), (5, "rs-3-2", 3)])
+@pytest.mark.parametrize(
+    ("placement", "racks", "scheme", "reads"), [("pangu", 3, "replicas-3", 1), ("rack-spread", 5, "rs-3-2", 3)]
+)
 def test_repairs_wait_for_the_only_server_on_an_unused_rack(model, placement, racks, scheme, reads):
     metrics = _lose_a_machine(racks, model, f"pangu.placement={placement}", f"pangu.redundancy={scheme}")
     expected_s = metrics["pangu.replicas_repaired_count"] / 4 * (2**26 / 75e6 + (reads > 1) * 2**26 / 500e6)

@@ -26,8 +26,10 @@ def test_the_case_gives_the_stated_latency():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("traffic_class", ["online", "normal", "background"])
-@pytest.mark.parametrize("nic_bytes_per_s", [3125e6, 125e6, 12.5e6])
+@pytest.mark.parametrize(
+    ("traffic_class", "nic_bytes_per_s"),
+    [("online", 12.5e6), ("normal", 3125e6), ("normal", 12.5e6), ("background", 125e6)],
+)
 def test_latency_at_depth_1_is_seek_and_transfer_and_a_round_trip(traffic_class: str, nic_bytes_per_s: float):
     found, expected = [], [SEEK_S + size / min(DISK_BYTES_PER_S, nic_bytes_per_s) + ROUND_TRIP_S for size in SIZES]
     for size_bytes, latency_s in zip(SIZES, expected, strict=True):

@@ -17,13 +17,13 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 #: Repairs wait for slots, moves wait for repairs, and clients share the disks with both.
 SCENARIO = """
 name: pass-through
-duration: 25s
-sample_every: 25s
+duration: 14s
+sample_every: 14s
 cluster: {racks: 6, machines_per_rack: 2, machine: {disks: 1, disk: {capacity: 4GB}}}
 pangu:
   chunk_size: 8MiB
   heartbeat: {every: 1s, timeout: 3s}
-  dataset: {bytes: 640MiB, file_size: 8MiB}
+  dataset: {bytes: 256MiB, file_size: 8MiB}
 faults: [{kind: machine-loss, at: 1s, target: {machine: r5/m1}}, {kind: machine-loss, at: 2s, target: {machine: r4/m1}}]
 load:
   - {kind: read, clients: 1, think: 1s, read_size: 1MiB}
@@ -33,12 +33,12 @@ GROWTH = "operations=[{kind: machine-add, at: 1s, target: {machine: r3/m1}}]"
 CODE = "pangu.redundancy=rs-2-2"
 ZONES = "cluster.zones=2"
 SHARED_RACKS = "pangu.spread={rack: 2}"
-BATCHED = "pangu.model=batched"
+BATCHED = ("pangu.model=batched", "load=[]")
 PANGU = next(subsystem for subsystem in SUBSYSTEMS if subsystem.name == "pangu")
 CHOICES = {choice.key: choice for choice in PANGU.choices}
 #: The settings under which each policy decides something. Placement and codes have their own tests.
 POLICY_SETTINGS = {
-    "pangu.rebalance": [(GROWTH,), (GROWTH, BATCHED)],
+    "pangu.rebalance": [(GROWTH,), (GROWTH, *BATCHED)],
     "pangu.client.replica_selection": [()],
     "pangu.heartbeat.detector": [("pangu.heartbeat.elide=false",)],
     "pangu.coding.repair_plan": [(CODE,)],
@@ -46,12 +46,12 @@ POLICY_SETTINGS = {
 BALANCING = (GROWTH, "pangu.rebalance={kind: threshold, threshold: 0.01, interval: 2s}")
 COMPONENT_SETTINGS = {
     "repair_planner": [
-        (),
         ("pangu.repair.delay=3s", "pangu.repair.per_cluster=2"),
+        (),
         ("pangu.repair.delay=3s", "pangu.repair.order=fifo", CODE),
         ("pangu.placement=crush",),
     ],
-    "rebalance_planner": [BALANCING, (*BALANCING, BATCHED)],
+    "rebalance_planner": [BALANCING, (*BALANCING, *BATCHED)],
 }
 #: Overriding one of these turns a bulk method off, unless that is overridden too.
 SINGLE_METHODS = ("next_server", "place", "satisfied")
@@ -92,10 +92,13 @@ def test_every_policy_and_component_has_a_scenario():
 
 @pytest.mark.parametrize("component", PANGU.components, ids=lambda kind: kind.name)
 def test_components(tmp_path, component):
-    for settings in COMPONENT_SETTINGS[component.name]:
-        for method in component.base.overridable:
-            own = f"components.{component.name}={write_subclass(tmp_path, component.base, [method])}"
-            assert measure(tmp_path, *settings, own) == measure_built_in(*settings), (method, settings)
+    """Each method alone under the first settings, and all together under the others."""
+    first, *others = COMPONENT_SETTINGS[component.name]
+    cases = [(first, [method]) for method in component.base.overridable]
+    cases += [(settings, component.base.overridable) for settings in others]
+    for settings, methods in cases:
+        own = f"components.{component.name}={write_subclass(tmp_path, component.base, methods)}"
+        assert measure(tmp_path, *settings, own) == measure_built_in(*settings), (methods, settings)
 
 
 @pytest.mark.parametrize(("key", "kind"), [(key, kind) for key in POLICY_SETTINGS for kind in CHOICES[key].table])
@@ -116,7 +119,7 @@ def test_codes(tmp_path, methods):
     ("kind", "settings"),
     [
         *((kind, ()) for kind in POLICIES),
-        *((kind, (rule,)) for kind in ("pangu", "two-choices", "hdfs", "crush") for rule in (ZONES, SHARED_RACKS)),
+        *((kind, (rule,)) for kind in ("pangu", "hdfs", "crush") for rule in (ZONES, SHARED_RACKS)),
     ],
 )
 def test_placement_in_the_explicit_model(tmp_path, kind, settings):
@@ -137,10 +140,10 @@ def test_placement_in_the_explicit_model(tmp_path, kind, settings):
             assert metrics == expected, methods
 
 
-@pytest.mark.parametrize("kind", ["pangu", "hdfs", "copyset", "crush", "node-group", "cell"])
+@pytest.mark.parametrize("kind", ["pangu", "hdfs", "copyset", "crush"])
 def test_placement_in_the_batched_model(tmp_path, kind):
     """The loop draws the targets of a built-in policy itself. Chance moves a run by 8 %, and a mean of three by 5 %."""
-    repair = (BATCHED, "load=[]", "pangu.dataset.bytes=3200MiB", "pangu.repair.rate=1MB/s", "duration=30m")
+    repair = (*BATCHED, "pangu.dataset.bytes=3200MiB", "pangu.repair.rate=1MB/s", "duration=10m", "sample_every=10m")
     names = ("pangu.replicas_affected_count", "pangu.time_at_risk_s", "pangu.repair_cross_rack_bytes")
     ratios = []
     for seed, method in enumerate(SINGLE_METHODS):

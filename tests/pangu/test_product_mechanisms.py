@@ -161,7 +161,7 @@ def test_a_decommission_beside_readers_is_as_fast_as_on_the_testbed(model: str):
 def test_writers_of_hdfs_meet_a_stale_node_until_it_is_dead(model: str, setting: str, min_s: float, max_s: float):
     """Three replicas on six servers: half of the writes wait for a minute."""
     settings = (
-        "duration=6m",
+        "duration=4m",
         "pangu.heartbeat.timeout=630s",
         f"pangu.heartbeat={setting}",
         "load=[{kind: write, file_size: 16KiB, start: 30s, stop: 150s, arrival: {kind: poisson, rate: 1/s}}]",

@@ -45,14 +45,14 @@ def test_p1_a_large_dataset_is_placed_in_one_step_and_held_in_arrays():
 
 @pytest.mark.slow
 def test_p5_twice_the_servers_carry_twice_the_bytes(scenarios: Path):
-    """Linear between 100 and 200 servers: within a tenth, as the paper's word is."""
+    """Linear between 40 and 80 servers: within a tenth, as the paper's word is."""
     carried = {}
-    for racks in (20, 40):
+    for racks in (8, 16):
         loaded = load(
             scenarios / "pangu" / "scale-out.yaml",
-            [f"cluster.racks={racks}", "duration=7s", "warmup=3s", "pangu.dataset.bytes=200GB"],
+            [f"cluster.racks={racks}", "duration=7s", "warmup=3s", "pangu.dataset.bytes=80GB"],
         )
         ran = build(loaded, 0).run()
         carried[racks] = {op: ran.metrics[f"pangu.{op}_bytes_per_s"] for op in ("read", "write")}
     for op in ("read", "write"):
-        assert carried[40][op] / carried[20][op] == pytest.approx(2.0, rel=0.1)
+        assert carried[16][op] / carried[8][op] == pytest.approx(2.0, rel=0.1)

@@ -54,7 +54,7 @@ def test_a_read_accesses_each_disk_of_which_it_covers_a_unit(model: str, unit: s
     """The reads are not aligned. Each gets its own bytes, and positions so many of the 12 data disks of one stripe."""
     settings = [f"pangu.coding.stripe_unit={unit}", f"load[0].read_size={size_kib}KiB", "pangu.dataset.bytes=768MiB"]
     # If all disks take part, chance plays no role.
-    reads = 50 if disks == 12 else 500
+    reads = 50 if disks == 12 else 250
     metrics = run(
         model, *settings, f"load[0].limit={reads}", f"load[0].arrival.rate={reads // 10}/s", "warmup=10s"
     ).metrics

@@ -147,5 +147,9 @@ def test_a_partition_breaks_agreement_only_if_the_quorums_do_not_intersect():
 @pytest.mark.filterwarnings("ignore::feitian_sim.ScenarioWarning")
 def test_check_finds_quorums_that_do_not_intersect(tmp_path: Path):
     unsafe = {"nuwa.log.quorums.elect": 3}
-    results = feitian_sim.check(CHECK, seeds=30, overrides=unsafe, output=tmp_path, shrink=False, double=0)
-    assert "NW1" in set(results.failures["invariant"])
+    # Search in batches, to stop at the first violation.
+    batches = (
+        feitian_sim.check(CHECK, seed=first, seeds=3, overrides=unsafe, output=tmp_path, shrink=False, double=0)
+        for first in range(0, 30, 3)
+    )
+    assert any("NW1" in set(results.failures["invariant"]) for results in batches)

@@ -114,7 +114,10 @@ def test_the_next_command_reports_what_was_chosen_and_after_the_last_a_heartbeat
 
 
 @pytest.mark.slow
-def test_a_process_that_has_died_leaves_nothing_in_memory() -> None:
+def test_a_process_that_has_died_leaves_nothing_in_memory(request: pytest.FixtureRequest) -> None:
+    # Keep the objects of other tests out of the collection: scanning them takes seconds.
+    gc.freeze()
+    request.addfinalizer(gc.unfreeze)
     harness = Harness()
     dead = [ref(harness.states[3])]
     for _ in range(3):

@@ -48,25 +48,25 @@ def test_the_default_percentiles_are_those_of_a_seek_and_a_rotation():
 @pytest.mark.slow
 @BOTH_MODELS
 @pytest.mark.parametrize(
-    ("disk", "ratio"),
+    ("disk", "seconds", "ratio"),
     [
-        ("hdd-2tb", 1.65),
-        ("hdd-constant", 1),
-        ("{half_duplex: false}", 166 / 60),
-        ("{seek_percentiles: [[90, 1], [95, 5]]}", 5),
+        ("hdd-2tb", 50, 1.65),
+        ("hdd-constant", 5, 1),
+        ("{half_duplex: false}", 150, 166 / 60),
+        ("{seek_percentiles: [[90, 1], [95, 5]]}", 150, 5),
     ],
 )
-def test_an_idle_disk_has_the_tail_of_its_kind_and_the_stated_mean(model, disk, ratio):
-    metrics = read(model, "read_size: 4KiB, arrival: {kind: constant, rate: 10/s}", 150, disk)
+def test_an_idle_disk_has_the_tail_of_its_kind_and_the_stated_mean(model, disk, seconds, ratio):
+    metrics = read(model, "read_size: 4KiB, arrival: {kind: constant, rate: 10/s}", seconds, disk)
     assert metrics["pangu.read_latency_s.mean"] == pytest.approx(0.0129, rel=0.06)
     assert metrics["pangu.read_latency_s.p99"] / metrics["pangu.read_latency_s.p50"] == pytest.approx(ratio, rel=0.12)
 
 
 @pytest.mark.slow
 @BOTH_MODELS
-@pytest.mark.parametrize(("reordering", "p50_s", "p99_s"), [("null", 0.179, 0.877), (0, 0.244, 0.275)])
-def test_reordering_gives_the_measured_tail_at_depth_32(model, reordering, p50_s, p99_s):
-    tables = run(model, keep_in_flight(32, 400), 25, f"{{seek: 13.84ms, reordering: {reordering}}}").tables
+@pytest.mark.parametrize(("reordering", "seconds", "p50_s", "p99_s"), [("null", 25, 0.179, 0.877), (0, 5, 0.244, 0.275)])
+def test_reordering_gives_the_measured_tail_at_depth_32(model, reordering, seconds, p50_s, p99_s):
+    tables = run(model, keep_in_flight(32, 400), seconds, f"{{seek: 13.84ms, reordering: {reordering}}}").tables
     # The metrics would include the arrivals that were dropped.
     if bins := tables.columns("pangu.operation_bin"):
         latencies_s = np.repeat(bins["latency_s"], bins["count"])
@@ -78,17 +78,18 @@ def test_reordering_gives_the_measured_tail_at_depth_32(model, reordering, p50_s
 @pytest.mark.slow
 @BOTH_MODELS
 @pytest.mark.parametrize(
-    ("disk", "size", "streams", "mb_per_s"),
+    ("disk", "size", "seconds", "mb_per_s"),
     [
-        ("hdd-2tb", "64MiB", 15, 150 * 0.64),  # Measured on Grid'5000.
-        ("{write_bandwidth: 300MB/s}", "64MiB", 15, 150 * 0.64),
-        ("hdd-2tb", "4MiB", 15, 4.19 / (0.028 + 0.008)),  # One seek each.
-        ("hdd-constant", "64MiB", 15, 147),
-        ("ssd-1tb", "64MiB", 15, 550),
+        ("hdd-2tb", "64MiB", 120, 150 * 0.64),  # Measured on Grid'5000.
+        ("{write_bandwidth: 300MB/s}", "64MiB", 120, 150 * 0.64),
+        ("hdd-2tb", "4MiB", 8, 4.19 / (0.028 + 0.008)),  # One seek each.
+        ("hdd-constant", "64MiB", 80, 147),
+        ("ssd-1tb", "64MiB", 20, 550),
     ],
 )
-def test_streams_on_a_hard_disk_pay_seeks(model, disk, size, streams, mb_per_s):
-    metrics = read(model, keep_in_flight(streams, 60, size), 20 if size == "4MiB" else 120, disk)
+def test_streams_on_a_hard_disk_pay_seeks(model, disk, size, seconds, mb_per_s):
+    # Enough arrivals to keep 15 streams busy.
+    metrics = read(model, keep_in_flight(15, 1200 // seconds, size), seconds, disk)
     assert metrics["pangu.read_bytes_per_s"] / 1e6 == pytest.approx(mb_per_s, rel=0.12)
     assert metrics["hardware.busiest_disk_ratio"] > 0.93
 

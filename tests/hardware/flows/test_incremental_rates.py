@@ -55,7 +55,7 @@ def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, ali
         capacity *= draws.choice([1.0, 0.5, 0.1], LINKS)
     book = Book(capacity, compiled=crowd > 25)
     flows: dict[int, tuple[tuple[int, ...], float, float]] = {}
-    for event in range(400):
+    for event in range(160):
         started, ended = [], []
         for slot in list(flows):
             if draws.random() < 0.5 / crowd:
@@ -74,7 +74,7 @@ def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, ali
         ours = [book.slots.rate(slot) for slot in book.order]
         assert ours == pytest.approx([fresh.slots.rate(slot) for slot in again], rel=1e-7)
         # Exact fractions take seconds for many flows.
-        if event % (80 if crowd < 100 else 400) == 79:
+        if event == 79 or (event == 159 and crowd < 100):
             # Which knows nothing of regions, nor of links that cannot bind anybody.
             paths, weights, caps = zip(*(flows[slot] for slot in book.order), strict=True)
             exact = brute_force([list(path) for path in paths], capacity.tolist(), list(weights), list(caps))

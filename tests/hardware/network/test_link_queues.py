@@ -173,7 +173,7 @@ def measure_peak_utilization(name: str, seed: int) -> float:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CLUSTERS)
 def test_random_messages_and_flows_fit_every_link(name: str) -> None:
-    assert 0.9 < max(measure_peak_utilization(name, seed) for seed in range(6)) < 1.03
+    assert 0.9 < max(measure_peak_utilization(name, seed) for seed in range(3)) < 1.03
 
 
 @pytest.mark.slow

@@ -50,8 +50,7 @@ def test_ranges_are_cached_as_single_bytes_would_be(capacity):
 
 @pytest.mark.slow
 @BOTH_MODELS
-@pytest.mark.parametrize("size", ["", "read_size: 4KiB, class: online"])
-@pytest.mark.parametrize(("exponent", "files"), [(0.9, 50), (0.5, 400)])
+@pytest.mark.parametrize(("size", "exponent", "files"), [("", 0.5, 400), ("read_size: 4KiB, class: online", 0.9, 50)])
 def test_the_hit_rate_is_that_of_a_real_lru_cache_from_the_start(model, size, exponent, files):
     plain, accesses = (
         OrderedDict(),

@@ -18,9 +18,10 @@ def measure(name: str, *overrides: str) -> dict[str, float]:
 
 @pytest.mark.slow
 def test_coded_writes_fill_the_nics_with_data_and_parities():
-    """Four NICs of 10 Gbit/s take 5 GB/s, of which 12/16 are data."""
-    metrics = measure("coded-write-throughput", *ON_WRITE, "duration=8s")
-    assert 0.75 * 3.75e9 < metrics["pangu.write_bytes_per_s"] <= 3.8e9
+    """Four NICs of 2 Gbit/s take 1 GB/s, of which 12/16 are data."""
+    smaller = ("cluster.machine={disks: 8, nic: 2Gbit/s}", "pangu.dataset.bytes=10GB", "load[0].clients=24")
+    metrics = measure("coded-write-throughput", *ON_WRITE, *smaller, "duration=8s")
+    assert 0.75 * 750e6 < metrics["pangu.write_bytes_per_s"] <= 760e6
 
 
 @pytest.mark.slow

@@ -269,7 +269,7 @@ def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
 @pytest.mark.slow
 def test_tied_reads_lower_the_tail_beside_a_repair_with_few_extra_disk_reads(scenarios, tmp_path):
     def metrics(tie):
-        overrides = {"runs": "1", "sweep": "{}", "pangu.client.tie": tie}
+        overrides = {"runs": "1", "sweep": "{}", "duration": "45s", "pangu.client.tie": tie}
         path = scenarios / "overload" / "hedged-and-tied-reads.yaml"
         return feitian_sim.run(path, overrides=overrides, output=tmp_path / tie).metrics
 

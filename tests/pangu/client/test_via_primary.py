@@ -68,7 +68,7 @@ def test_requests_fail_over_to_another_primary(model: str, settings: tuple[str, 
     role = ", role: pangu.chunkserver" if fault == "process-pause" else ""
     faults = f"faults=[{{kind: {fault}, at: 4s, duration: 1h, target: {{machine: r5/m0{role}}}}}]"
     timeouts = "pangu.client.data_deadline=10s", "pangu.client.deadline=40s", "pangu.heartbeat.timeout=1h"
-    metrics = measure(model, *settings, "load[0].clients=3", "duration=80s", faults, *timeouts)
+    metrics = measure(model, *settings, "load[0].clients=3", "load[0].stop=20s", "duration=65s", faults, *timeouts)
     op = "read" if READS in settings else "write"
     assert not metrics.get("pangu.operations_failed_count")
     # The keepalive of 5 s notices a crash, and the deadline a pause.

@@ -109,7 +109,7 @@ def test_the_named_mixes_are_those_of_the_published_files(name: str, data_dir: P
 @pytest.mark.slow
 def test_the_processes_do_what_the_mix_says(tmp_path: Path) -> None:
     (tmp_path / "online.yaml").write_text(CELL % "{append: 1, read: 2, write: 1, flush: 1, read_size: 10KiB}")
-    done = feitian_sim.run(tmp_path / "online.yaml", output=tmp_path)
+    done = feitian_sim.run(tmp_path / "online.yaml", overrides={"duration": "15s"}, output=tmp_path)
     operations = done.table("pangu.operation").query("time_s > 5")
     assert operations["ok"].all()
     counts = operations["op"].value_counts()

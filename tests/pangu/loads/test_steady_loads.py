@@ -21,7 +21,7 @@ TWO_PER_S = {"arrival": {"kind": "constant", "rate": "2/s"}}
 CAPACITY_BYTES = 24e12
 
 
-@pytest.mark.parametrize(("duration_s", "budget"), [(300, 10**6), (86_400, 30_000)])
+@pytest.mark.parametrize(("duration_s", "budget"), [(100, 10**6), (86_400, 30_000)])
 @pytest.mark.parametrize(("clients", "think_s"), [(1, 0.1), (8, 0.0)])
 def test_clients_of_one_disk_get_its_rate_or_that_of_their_cycle_also_in_windows(clients, think_s, duration_s, budget):
     load, pangu = {**READERS, "clients": clients, "think": f"{think_s}s"}, {**ONE_CHUNK, "request_budget": budget}
@@ -51,10 +51,10 @@ def test_ramp_stop_and_limit_bound_closed_loads(scale, budget):
 )
 def test_the_fill_levels_off_and_readers_never_meet_a_deleted_file(model, keys, files):
     loads: list[Any] = [{**WRITERS, **TWO_PER_S, **keys}, {**READERS, "over": "put", "clients": 1, "think": "100ms"}]
-    ran = run(loads, {"model": model, "dataset": None}, duration="60.3s")
+    ran = run(loads, {"model": model, "dataset": None}, duration="30.3s")
     assert ran.metrics["pangu.fill_ratio"] * CAPACITY_BYTES == pytest.approx(3e6 * files, abs=3.1e6)
-    assert ran.metrics["pangu.write_latency_s.count"] == 120
-    assert ran.metrics["pangu.read_latency_s.count"] > 400
+    assert ran.metrics["pangu.write_latency_s.count"] == 60
+    assert ran.metrics["pangu.read_latency_s.count"] > 200
     assert ran.metrics["pangu.operations_failed_count"] == 0
     assert_balanced(ran)
 

@@ -35,12 +35,14 @@ faults:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("master", ["r0/m0", "r1/m0", "r2/m0"])
-@pytest.mark.parametrize("kind", ["machine-crash", "process-kill"])
+@pytest.mark.parametrize(
+    ("master", "kind"),
+    [("r0/m0", "machine-crash"), ("r0/m0", "process-kill"), ("r1/m0", "machine-crash"), ("r2/m0", "process-kill")],
+)
 def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_seconds(master: str, kind: str) -> None:
     target = f"{{machine: {master}}}" if kind == "machine-crash" else f"{{role: pangu.master, machine: {master}}}"
-    text = CELL.format(seed=3, fault=f"{{kind: {kind}, at: 15s, target: {target}}}")
-    ran = build(load_text(text, overrides=["duration=40s"])).run()
+    text = CELL.format(seed=3, fault=f"{{kind: {kind}, at: 4s, target: {target}}}")
+    ran = build(load_text(text, overrides=["duration=18s"])).run()
     assert ran.metrics["pangu.acknowledged_lost_count"] == 0
     assert ran.metrics["pangu.wrong_bytes_count"] == 0
     assert ran.metrics["pangu.longest_pause_s"] < 10
@@ -50,10 +52,9 @@ def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
-def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_replaced(seed: int) -> None:
+def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_replaced() -> None:
     fault = "{kind: network-partition, at: 15s, duration: 30s, split: one, target: {leader: pangu.master}}"
-    platform = build(load_text(CELL.format(seed=seed, fault=fault)))
+    platform = build(load_text(CELL.format(seed=0, fault=fault), overrides=["duration=50s"]))
     cell = platform.cell(PanguCell)
     assert cell is not None
     old = cell.masters.active

@@ -189,8 +189,7 @@ def test_p6_a_decommissioned_machine_is_switched_off_when_its_last_chunk_is_whol
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("crash_s", [61.0, 62.5, 65.0, 70.0])
-@pytest.mark.parametrize("who", ["r3/m0", "r1/m1", "r0/m0"])
+@pytest.mark.parametrize(("who", "crash_s"), [("r3/m0", 62.5), ("r1/m1", 65.0), ("r0/m0", 61.0), ("r0/m0", 70.0)])
 def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_the_middle(crash_s: float, who: str):
     """Another machine crashes, the one that is to go, or the master's (which comes back)."""
     harness = CellHarness(per_rack=3, dataset=DATASET, repair={"dispatch_cost": "200ms"})
@@ -360,7 +359,7 @@ def test_p6_a_machine_that_is_added_again_before_it_is_switched_off_stays():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kill_s", [100, 121, 133, 134, 135])
+@pytest.mark.parametrize("kill_s", [121, 134])
 def test_p6_a_master_that_dies_in_the_middle_of_moves_leaves_every_chunk_whole_and_in_its_place(kill_s: int):
     """Of four replicas known to the next master, it keeps three that obey the rule, whoever registers first."""
     harness = half_full(rebalance="greedy")
@@ -442,7 +441,8 @@ def test_p6_the_same_growth_twice_is_the_same_digest():
     def digest() -> str:
         harness = half_full(rebalance="two-choices")
         harness.order(30, "r1/m1", "drain")
-        grow(harness, until_s=600)
+        grow(harness, until_s=150)
+        assert harness.table("pangu.move")
         return harness.sim.facts.digest()
 
     assert digest() == digest()

@@ -61,11 +61,12 @@ def test_priority_shortens_the_time_with_one_copy(rows):
 def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     anywhere = "target: {role: pangu.chunkserver, mode: all}"
     settings = (
-        "duration=1h",
+        "duration=20m",
+        "sample_every=6s",
         "pangu={_replace: true}",
         f"pangu={{model: batched, redundancy: {redundancy}, dataset: {{bytes: 3GB}}, heartbeat: {{timeout: 2m}}}}",
         f"faults=[{{kind: machine-crash, rate: 2/h, duration: 3m, {anywhere}}}, "
-        f"{{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
+        f"{{kind: disk-fail, rate: 0.3/h, {anywhere}}}]",
         "load=[{kind: write, file_size: 1MiB, lifetime: 10m, arrival: {kind: poisson, rate: 1/min}}]",
     )
     by_missing = GroupTable.by_missing

@@ -76,8 +76,8 @@ expect:
 
 @pytest.mark.slow
 def test_an_outage_that_lasts_to_the_end_is_a_pause():
-    for fault in ("machine-crash, at: 1m, duration: 10h", "process-kill, at: 1m, restart_after: 10h"):
-        done, held = ran(OUTAGE.replace("FAULT", fault))
+    for fault in ("machine-crash, at: 10s, duration: 10h", "process-kill, at: 10s, restart_after: 10h"):
+        done, held = ran(OUTAGE.replace("FAULT", fault).replace("duration: 2m", "duration: 70s"))
         metrics = done.metrics
         assert held == [False, False, False, True]
         # Since the last answer, which came within a client's second of thought before or after the outage started.

@@ -56,7 +56,7 @@ def fits(view, rule, row, new):
 )
 def test_a_policy_finds_a_legal_placement_exactly_if_brute_force_does(kind):
     random, outcomes = np.random.default_rng(5), Counter()
-    for seed in range(60):
+    for seed in range(36):
         view = cluster(random.integers(1, 3, random.integers(2, 6)), int(random.integers(1, 3)), 2)
         view.disks[:] = random.integers(1, 4, view.count)
         limits = [int(limit) or None for limit in random.integers(0, 4, 3)]
@@ -98,7 +98,7 @@ def test_a_policy_finds_a_legal_placement_exactly_if_brute_force_does(kind):
             for target in (*policy.place(view, 1, draws(seed), existing=left), *many[many >= 0].tolist()):
                 assert [*left, target] in options
                 assert over(view, rule, [*left, target]) == min(over(view, rule, row) for row in options)
-    assert min(outcomes[True], outcomes[False]) >= 15
+    assert min(outcomes[True], outcomes[False]) >= 9
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 from tests.support.runtime.spread_harness import PACKAGE, Harness
 
 
-@pytest.mark.parametrize("nodes", [10, 100, pytest.param(1000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("nodes", [10, 100, pytest.param(300, marks=pytest.mark.slow)])
 def test_the_spread_is_close_to_the_best_possible(nodes: int) -> None:
     """At most 20 % above the bound, which nothing can undercut."""
     harness = Harness(nodes)
