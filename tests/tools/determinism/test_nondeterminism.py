@@ -31,7 +31,14 @@ WITHIN = (
     "sort_by_id", "set_of_objects", "weak_set", "address", "wall_clock", "global_random", "numpy_random",
     "operating_system_random", "left_state", "cached", "sort_by_default_repr", "object_hash",
 )  # fmt: skip
-BETWEEN = ("set_of_str", "process_id", "environment")
+BETWEEN = (
+    "set_of_str",
+    "process_id",
+    "environment",
+    pytest.param("frozenset_of_tuples", marks=pytest.mark.release),
+    pytest.param("hash_of_str", marks=pytest.mark.release),
+    pytest.param("frozenset_of_enums", marks=pytest.mark.release),
+)
 
 
 @pytest.fixture(scope="module")
