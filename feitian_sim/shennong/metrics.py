@@ -1,8 +1,9 @@
 """Metrics of Shennong: precision and recall of alarms against the injected faults, and monitoring cost.
 
-:mod:`.truth` matches alarms to faults. An alarm is *true* if it matches a fault of any kind. For a single fault kind
-(``shennong.recall_ratio[disk-slow]``), only the rules meant to detect that kind count. Every false alarm counts, but the
-true alarms of one rule for one fault count once, so that a rule cannot raise its precision by firing repeatedly.
+:mod:`.truth` matches alarms to faults. An alarm is *true* if it belongs to a fault that its rule claims. Every false
+alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot raise its precision by
+firing repeatedly. Faults that no rule claims are noise: they count only under their own kind
+(``shennong.recall_ratio[disk-slow]``). For a single kind, only rules with ``detects`` count.
 
 Faults and alarms during the warm-up are excluded, except false alarms that keep firing. So are planned operations, and
 faults that had no effect (``faults.absorbed``) and thus cannot be detected.
@@ -10,7 +11,8 @@ faults that had no effect (``faults.absorbed``) and thus cannot be detected.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Iterable
+from dataclasses import dataclass
 
 import numpy as np
 
@@ -20,11 +22,13 @@ from feitian_sim.shennong.truth import (
     GRACE_S,
     AlarmSeen,
     FaultSeen,
+    RuleSeen,
     alarms_of,
     belonging,
     faults_of,
     first_suspects_of,
     noticing,
+    read_rules,
 )
 
 _S_PER_DAY = 86_400.0
@@ -39,14 +43,6 @@ def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
     return {kind: tables.about_faults(kind) for kind in sorted({*meant, *happened} - {""})}
 
 
-def _faults(tables: Tables) -> list[FaultSeen]:
-    """Return the faults of the selected kind that started after the warm-up; none if nothing is monitored."""
-    if not tables.count("shennong.watched"):
-        return []
-    kind = tables.fault_kind
-    return [fault for fault in faults_of(tables) if fault.start_s >= tables.warmup_s and kind in ("", fault.kind)]
-
-
 def _alarms(tables: Tables) -> list[AlarmSeen]:
     """Return the alarms fired after the warm-up by rules meant to detect the selected fault kind."""
     kind = tables.fault_kind
@@ -55,41 +51,92 @@ def _alarms(tables: Tables) -> list[AlarmSeen]:
     ]
 
 
-def _share(faults: list[FaultSeen], found: Collection[int], tables: Tables) -> float | None:
-    """Return the share of faults detected; a lower bound if some were still detectable when the run ended."""
-    if not faults:
-        return None
-    open_count = sum(fault.last_s > tables.duration_s for number, fault in enumerate(faults) if number not in found)
-    share = len(found) / len(faults)
-    return AtLeast(share, share + open_count / len(faults)) if open_count else share
+@dataclass(frozen=True, slots=True)
+class _Outcomes:
+    """What became of the faults that count: each was detected, was missed, or is open at the end of the run."""
+
+    #: The time to the first alarm of each detected fault, seconds.
+    detected_s: list[float]
+    #: The age of each open fault, seconds.
+    open_s: list[float]
+    missed_count: int
+
+    @property
+    def count(self) -> int:
+        """The number of faults."""
+        return len(self.detected_s) + len(self.open_s) + self.missed_count
+
+    @property
+    def detected_ratio(self) -> float | None:
+        """The share of the faults that were detected; a lower bound if some are open."""
+        if not self.count:
+            return None
+        share = len(self.detected_s) / self.count
+        return AtLeast(share, 1 - self.missed_count / self.count) if self.open_s else share
+
+
+def _classify(
+    tables: Tables, faults: list[FaultSeen], detections: Iterable[tuple[int, float]], rules: list[RuleSeen]
+) -> _Outcomes:
+    """Classify the faults after the warm-up that are of the selected kind, or else that one of the ``rules`` claims.
+
+    ``detections`` has a fault's index and a time at which it was detected, in the order of time. An undetected fault is
+    open until every rule that claims it has been evaluated once after its end.
+    """
+    first_s: dict[int, float] = {}
+    for number, time_s in detections:
+        first_s.setdefault(number, time_s)
+    detected_s = []
+    open_s = []
+    missed_count = 0
+    for number, fault in enumerate(faults if tables.count("shennong.watched") else ()):
+        periods_s = [rule.period_s for rule in rules if fault.is_claimed_by(rule.detects)]
+        is_selected = fault.kind == tables.fault_kind if tables.fault_kind else bool(periods_s)
+        if not is_selected or fault.start_s < tables.warmup_s:
+            continue
+        if number in first_s:
+            detected_s.append(max(0.0, first_s[number] - fault.start_s))
+        elif periods_s and fault.end_s + max(periods_s) > tables.duration_s:
+            open_s.append(tables.duration_s - fault.start_s)
+        else:
+            missed_count += 1
+    return _Outcomes(detected_s=detected_s, open_s=open_s, missed_count=missed_count)
+
+
+def _classify_by_alarms(tables: Tables) -> _Outcomes:
+    """Match the alarms with all faults before selecting a kind, so that no kind gets the alarms of another."""
+    rules = {name: rule for name, rule in read_rules(tables).items() if rule.detects or not tables.fault_kind}
+    alarms = [alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and alarm.rule in rules]
+    faults = faults_of(tables)
+    detections = ((number, alarms[position].fired_s) for position, number in noticing(alarms, faults))
+    return _classify(tables, faults, detections, list(rules.values()))
 
 
 def _recall(tables: Tables) -> float | None:
-    faults = _faults(tables)
-    return _share(faults, {number for _, number in noticing(_alarms(tables), faults)}, tables)
+    return _classify_by_alarms(tables).detected_ratio
+
+
+def _count_missed(tables: Tables) -> float | None:
+    outcomes = _classify_by_alarms(tables)
+    return float(outcomes.missed_count) if outcomes.count else None
 
 
 def _detect_s(tables: Tables) -> Durations | None:
-    faults, alarms = _faults(tables), _alarms(tables)
-    if not faults:
+    outcomes = _classify_by_alarms(tables)
+    if not outcomes.count:
         return None
-    waited_s: dict[int, float] = {}
-    for position, number in noticing(alarms, faults):
-        # Alarms come in the order of time, so the first one stays.
-        waited_s.setdefault(number, max(0.0, alarms[position].fired_s - faults[number].start_s))
-    missed_s = [
-        min(fault.last_s, tables.duration_s) - fault.start_s
-        for number, fault in enumerate(faults)
-        if number not in waited_s
-    ]
-    return Durations(np.array(list(waited_s.values()), dtype=np.float64), np.array(missed_s, dtype=np.float64))
+    return Durations(np.array(outcomes.detected_s, dtype=np.float64), np.array(outcomes.open_s, dtype=np.float64))
 
 
 def _named(tables: Tables) -> float | None:
-    faults, suspects = _faults(tables), first_suspects_of(tables)
-    pairs = noticing(suspects, faults)
-    found = {number for position, number in pairs if place_of(suspects[position].subject) in faults[number].places}
-    return _share(faults, found, tables)
+    faults = faults_of(tables)
+    suspects = first_suspects_of(tables)
+    detections = (
+        (number, suspects[position].fired_s)
+        for position, number in noticing(suspects, faults)
+        if place_of(suspects[position].subject) in faults[number].places
+    )
+    return _classify(tables, faults, detections, list(read_rules(tables).values())).detected_ratio
 
 
 def _true_and_false(tables: Tables) -> tuple[int, int]:
@@ -146,12 +193,10 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.recall_ratio",
         "ratio",
-        "Share of the faults that were noticed: an alarm (shennong.alarm_fired) was raised for the affected part, "
-        "its machine or its rack, between faults.started and 5 minutes after faults.ended, or still fired for an earlier "
-        "fault of the same place. An alarm on a gauge of a service counts for the kinds that its rule detects, wherever "
-        "they are, and a later alarm counts if its samples are from the time of the fault. "
-        "For one kind of faults ([disk-slow] after the name): an alarm of a rule meant for "
-        "this kind. A lower bound where a fault that was not noticed could still have been when the run ended.",
+        "Share of the faults that were noticed by a true alarm (shennong.precision_ratio), or by one that still fired "
+        "for an earlier fault of the same place. Faults that no rule's detects covers are left out, unless a rule has no "
+        "detects. For one kind of faults ([disk-slow] after the name): all faults of this kind, and only rules with "
+        "detects. A lower bound where a fault is open (shennong.detect_s).",
         _recall,
         kinds=_FAULT_KINDS,
         label="faults detected",
@@ -160,10 +205,22 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     Metric(
+        "shennong.missed_count",
+        "",
+        "Number of the faults of shennong.recall_ratio that ended unnoticed, or that no rule is meant to detect.",
+        _count_missed,
+        kinds=_FAULT_KINDS,
+        label="faults missed",
+        category="total",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
         "shennong.detect_s",
         "s",
-        "Time from the start of each fault to the first alarm by which it was noticed (shennong.recall_ratio). A fault "
-        "that was not noticed counts as open, with the time in which it could have been.",
+        "Time from the start of each fault to the first alarm by which it was noticed (shennong.recall_ratio). An "
+        "unnoticed fault is open if it lasts until the end of the run, or ended within the last period of a rule meant "
+        "for it. Any other was missed (shennong.missed_count), and has no time.",
         _detect_s,
         statistics=True,
         kinds=_FAULT_KINDS,
@@ -175,11 +232,12 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.precision_ratio",
         "ratio",
-        "Share of the alarms that were true: raised for a part that a fault of any kind had affected, for its machine or "
-        "its rack, while the fault lasted or up to 5 minutes later (see shennong.recall_ratio). "
-        "The true alarms of one rule for one fault count "
-        "once. A false alarm of the warm-up counts if it keeps firing. For one kind of faults: of the alarms of rules "
-        "that mean this kind.",
+        "Share of the alarms (shennong.alarm_fired) that were true: raised for a part that a fault had affected, for its "
+        "machine or its rack, if the rule's detects is empty or covers the fault. An alarm on a gauge of a service "
+        "counts for the covered faults wherever they are. Its samples must be from the time of the fault; or it comes up "
+        "to 5 minutes after the end, before the rule has seen the part recover and before a fault that it does not cover. "
+        "The true alarms of one rule for one fault count once. A false alarm of the warm-up counts if it keeps firing. "
+        "For one kind of faults: of the alarms of rules that name this kind.",
         _precision,
         kinds=_FAULT_KINDS,
         label="alarm precision",
@@ -211,8 +269,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.root_cause_top1_ratio",
         "ratio",
-        "Share of the faults whose machine or rack was named as the most probable cause (shennong.diagnosed with rank 1) "
-        "while the fault lasted or up to 5 minutes later.",
+        "Share of the faults of shennong.recall_ratio whose machine or rack was named as the most probable cause "
+        "(shennong.diagnosed with rank 1) while the fault lasted or up to 5 minutes later.",
         _named,
         kinds=_FAULT_KINDS,
         label="root cause ranked first",

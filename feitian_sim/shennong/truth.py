@@ -1,13 +1,17 @@
 """Ground truth for alarms: which alarm belongs to which fault, from the facts of a finished run.
 
-An alarm *belongs to* a fault if it was raised for a related component, between the start of the fault and :data:`GRACE_S`
-after its end, or later by a slow rule from samples of the time of the fault. The related components are:
+A rule *claims* a fault if its ``detects`` names the fault's kind, or a kind that the fault includes
+(:data:`INCLUDED_KINDS`). A rule without ``detects`` claims every fault.
+
+An alarm *belongs to* a fault that its rule claims if it was raised for a related component while the fault lasted, or
+later from samples of that time. Up to :data:`GRACE_S` after the fault's end it also does with later samples, unless the
+rule has seen the component recover since, or a fault that the rule does not claim has hit it. The related components are:
 
 - for a fault of a machine, a disk, a process or a NIC: all components of that machine (except its other disks, for a disk
   fault), its rack, and any role as a whole;
 - for a fault of a rack or its switch: everything in the rack;
 - for a fault of a core switch: everything;
-- for a fault of a kind that a rule ``detects``: every subject of that rule, if it watches a gauge of a service. A
+- for a fault that a rule's ``detects`` covers: every subject of that rule, if it watches a gauge of a service. A
   router's share of errors, for example, says that users suffer, not where the cause is.
 
 Other effects on other machines are not related, because an alarm there sends operators to the wrong place. Planned
@@ -20,7 +24,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from feitian_sim.kernel.metric import Tables
@@ -36,6 +40,21 @@ CLIENT_RACK = "clients"
 BAD_RELEASE = "bad-release"
 #: Prefix of the fault kinds that are planned operations.
 _ON_PURPOSE = "operator-"
+#: For a kind of fault, all other kinds whose effect it always has: the machines of a rack without power have crashed.
+INCLUDED_KINDS: dict[str, tuple[str, ...]] = {
+    "zone-loss": ("rack-power-loss", "switch-loss", "machine-crash", "process-kill"),
+    "rack-power-loss": ("switch-loss", "machine-crash", "process-kill"),
+    "rack-pdu": ("machine-crash", "process-kill"),
+    "machine-loss": ("disk-fail", "machine-crash", "process-kill"),
+    "machine-crash": ("process-kill",),
+    "process-crash-at": ("process-kill",),
+    "process-restart-storm": ("process-kill",),
+    "cluster-brownout": ("machine-slow", "process-slow"),
+    "machine-slow": ("process-slow",),
+    "network-flap": ("link-loss",),
+    "network-swizzle": ("network-clog",),
+    "zone-partition": ("network-partition",),
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +67,13 @@ class FaultSeen:
     end_s: float
     #: The names of the cluster's zones.
     zones: tuple[str, ...] = ()
+    #: Whether it crashed its machine, which some kinds do only by an option or by chance.
+    has_crashed_machine: bool = False
+
+    def is_claimed_by(self, detects: frozenset[str]) -> bool:
+        """Return whether a rule with this ``detects`` is meant to notice the fault; an empty one means all faults."""
+        kinds = (self.kind, "machine-crash") if self.has_crashed_machine else (self.kind,)
+        return not detects or any(not detects.isdisjoint((kind, *INCLUDED_KINDS.get(kind, ()))) for kind in kinds)
 
     @property
     def last_s(self) -> float:
@@ -79,9 +105,23 @@ class AlarmSeen:
     #: Whether its rule watches a gauge that a service exports.
     is_of_service: bool = False
 
-    def is_in_time_for(self, fault: FaultSeen) -> bool:
-        """Return whether the times allow that the fault has raised this alarm."""
-        return fault.start_s <= self.fired_s and (self.fired_s <= fault.last_s or self.sampled_s <= fault.end_s)
+
+@dataclass(frozen=True, slots=True)
+class RuleSeen:
+    """A rule that was in force: the kinds of faults that it is meant to notice, and the time between its evaluations."""
+
+    detects: frozenset[str]
+    period_s: float
+    #: Whether it watches a gauge that a service exports.
+    is_of_service: bool
+
+
+def read_rules(tables: Tables) -> dict[str, RuleSeen]:
+    """Return the rules of a run by name."""
+    return {
+        rule: RuleSeen(frozenset(filter(None, kinds.split(","))), period_s, is_of_service=metric not in METRICS)
+        for rule, kinds, period_s, metric in _rows(tables, "shennong.watched", "rule", "detects", "period_s", "metric")
+    }
 
 
 def faults_of(tables: Tables) -> list[FaultSeen]:
@@ -93,9 +133,20 @@ def faults_of(tables: Tables) -> list[FaultSeen]:
         for fault, kind, target, time_s in _rows(tables, "faults.started", "fault", "kind", "target", "time_s")
         if not kind.startswith(_ON_PURPOSE)
     ]
+    found = list(_mark_crashes(tables, found))
     found += _bad_releases(tables)
     found.sort(key=lambda fault: fault.start_s)
     return [fault for fault in found if not all(place.partition("/")[0] == CLIENT_RACK for place in fault.places)]
+
+
+def _mark_crashes(tables: Tables, faults: Sequence[FaultSeen]) -> Iterator[FaultSeen]:
+    """Yield the faults, each with whether it crashed the machine of its target."""
+    crashes_s: dict[tuple[str, str], list[float]] = {}
+    for machine, cause, time_s in _rows(tables, "hardware.machine_crashed", "machine", "cause", "time_s"):
+        crashes_s.setdefault((machine, cause), []).append(time_s)
+    for fault in faults:
+        times_s = crashes_s.get((place_of(fault.target), fault.kind), ())
+        yield replace(fault, has_crashed_machine=any(fault.start_s <= time_s <= fault.end_s for time_s in times_s))
 
 
 def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
@@ -116,24 +167,17 @@ def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
 
 def alarms_of(tables: Tables) -> list[AlarmSeen]:
     """The alarms of a run, in the order in which they were raised."""
-    detects = {
-        rule: frozenset(filter(None, kinds.split(",")))
-        for rule, kinds in _rows(tables, "shennong.watched", "rule", "detects")
-    }
+    rules = read_rules(tables)
     ends = _ends(tables, "shennong.alarm_resolved", "rule", "subject")
-    periods_s = tables.lookup("shennong.watched", "rule", "period_s")
-    service_rules = {
-        rule for rule, metric in _rows(tables, "shennong.watched", "rule", "metric") if metric not in METRICS
-    }
     return [
         AlarmSeen(
             rule=rule,
             subject=subject,
             fired_s=time_s,
             resolved_s=_end(ends, rule, subject),
-            detects=detects.get(rule, frozenset()),
-            sampled_s=since_s - periods_s.get(rule, 0.0),
-            is_of_service=rule in service_rules,
+            detects=rules[rule].detects,
+            sampled_s=since_s - rules[rule].period_s,
+            is_of_service=rules[rule].is_of_service,
         )
         for rule, subject, time_s, since_s in _rows(
             tables, "shennong.alarm_fired", "rule", "subject", "time_s", "since_s"
@@ -148,9 +192,9 @@ def first_suspects_of(tables: Tables) -> list[AlarmSeen]:
 
 
 def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """Yield (alarm index, fault index) for each alarm raised for a related fault within its time window."""
-    for position, number in _related(alarms, faults):
-        if alarms[position].is_in_time_for(faults[number]):
+    """Yield (alarm index, fault index) for each alarm and each fault that it belongs to."""
+    for position, _, causes in _find_causes(alarms, faults):
+        for number in causes:
             yield position, number
 
 
@@ -158,25 +202,19 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
     """Yield (alarm index, fault index) for each fault that an alarm detects, in alarm order.
 
     Of the faults that an alarm matches (:func:`belonging`), it detects those that are active when it fires, or else the
-    one that ended last. While it keeps firing because of a fault, it also detects related faults that start later, with
+    one that ended last. While it keeps firing because of a fault, it also detects claimed faults that start later, with
     two exceptions that give an operator no new information: a stuck alarm detects no later faults, and a rack or role
     alarm detects no later fault of a single machine.
     """
-    of_alarm: dict[int, list[int]] = {}
-    for position, number in _related(alarms, faults):
-        of_alarm.setdefault(position, []).append(number)
-    for position, related in of_alarm.items():
+    for position, claimed, found in _find_causes(alarms, faults):
         alarm = alarms[position]
-        found = [number for number in related if alarm.is_in_time_for(faults[number])]
-        if not found:
-            continue
         lasting = [number for number in found if faults[number].end_s >= alarm.fired_s]
         last = max(found, key=lambda index: faults[index].end_s)
         # One injection can hit several targets.
         latest = [number for number in found if faults[number].start_s == faults[last].start_s]
         later: list[int] = []
         until_s, place = max(faults[number].last_s for number in found), place_of(alarm.subject)
-        for number in sorted(related, key=lambda number: faults[number].start_s):
+        for number in sorted(claimed, key=lambda number: faults[number].start_s):
             fault = faults[number]
             is_specific = ("/" in place and not alarm.is_of_service) or place in fault.places
             if is_specific and alarm.fired_s < fault.start_s <= min(alarm.resolved_s, until_s):
@@ -186,8 +224,40 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
             yield position, number
 
 
-def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """Yield (alarm index, fault index) for each alarm and fault with related components, regardless of time."""
+def _find_causes(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, list[int], list[int]]]:
+    """Yield for each true alarm its index, the related faults that its rule claims, and those of them that it belongs to.
+
+    The alarms must be in the order in which they were raised.
+    """
+    resolved_s: dict[tuple[str, str], float] = {}
+    for position, related in _related(alarms, faults):
+        alarm = alarms[position]
+        # Faults that ended before this time have no grace left.
+        superseded_s = resolved_s.get((alarm.rule, alarm.subject), -math.inf)
+        if alarm.resolved_s < math.inf:
+            resolved_s[alarm.rule, alarm.subject] = alarm.resolved_s
+        claimed = []
+        for number in related:
+            if faults[number].is_claimed_by(alarm.detects):
+                claimed.append(number)
+            elif faults[number].start_s <= alarm.fired_s:
+                superseded_s = max(superseded_s, faults[number].start_s)
+        causes = [number for number in claimed if _is_in_time(alarm, faults[number], superseded_s)]
+        if causes:
+            yield position, claimed, causes
+
+
+def _is_in_time(alarm: AlarmSeen, fault: FaultSeen, superseded_s: float) -> bool:
+    """Return whether the times allow that the fault has raised the alarm."""
+    if alarm.fired_s < fault.start_s:
+        return False
+    if min(alarm.fired_s, alarm.sampled_s) <= fault.end_s:
+        return True
+    return superseded_s <= fault.end_s and alarm.fired_s <= fault.last_s
+
+
+def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, list[int]]]:
+    """Yield the index of each alarm with those of the faults of related components, regardless of time and kind."""
     at: dict[str, list[int]] = {}
     within: dict[str, list[int]] = {}
     for number, fault in enumerate(faults):
@@ -198,11 +268,10 @@ def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
     for position, alarm in enumerate(alarms):
         place = place_of(alarm.subject)
         near = [number for around in places_around(place) for number in at.get(around, ())]
-        if alarm.is_of_service:
-            near += [number for number, fault in enumerate(faults) if fault.kind in alarm.detects]
-        for number in dict.fromkeys((*near, *within.get(place, ()))):
-            if not are_two_disks(alarm.subject, faults[number].target):
-                yield position, number
+        if alarm.is_of_service and alarm.detects:
+            near += [number for number, fault in enumerate(faults) if fault.is_claimed_by(alarm.detects)]
+        numbers = dict.fromkeys((*near, *within.get(place, ())))
+        yield position, [number for number in numbers if not are_two_disks(alarm.subject, faults[number].target)]
 
 
 def _ends(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[float]]:

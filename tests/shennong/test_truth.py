@@ -8,9 +8,12 @@ from collections.abc import Sequence
 import numpy as np
 import pytest
 
+from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel.metric import AtLeast, Tables, measure, measure_kinds
+from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario.source.schema_walk import branches
 from feitian_sim.shennong.metrics import METRICS
-from feitian_sim.shennong.truth import GRACE_S
+from feitian_sim.shennong.truth import GRACE_S, INCLUDED_KINDS
 
 HOUR = 3600.0
 #: Rule, and the kinds of faults that it means.
@@ -30,6 +33,7 @@ def run(
     warmup_s: float = 0.0,
     rules: Sequence[tuple[str, str]] = RULES,
     machines: int = 10,
+    more: dict[str, dict[str, np.ndarray]] | None = None,
 ) -> Tables:
     """The tables of a run with faults (kind, target, start, end) and alarms (rule, subject, time)."""
     happened = {
@@ -44,6 +48,7 @@ def run(
         ),
         **facts("shennong.alarm_fired", "time_s since_s rule subject", [(a[2], a[2], a[0], a[1]) for a in alarms]),
         **facts("shennong.cost", COST, [(duration_s, machines, 50, 400_000, 36.0, 0.1)]),
+        **(more or {}),
     }
     return Tables(lambda kind: happened.get(kind, {}), duration_s=duration_s, warmup_s=warmup_s)
 
@@ -89,31 +94,30 @@ def test_an_alarm_belongs_to_a_fault_until_the_grace_is_over(fired_s: float, bel
 
 def test_for_one_kind_of_faults_only_the_rules_count_that_mean_it() -> None:
     found = of(run([SLOW, ("process-kill", "pangu.master@r2/m1", 600.0, 600.0)], [("gone", "r1/m1", 700.0)]))
-    assert found["shennong.recall_ratio"] == 0.5
+    assert found["shennong.recall_ratio"] == 0.0
     assert found["shennong.recall_ratio[disk-slow]"] == 0.0
     assert found["shennong.recall_ratio[process-kill]"] == 0.0
-    # It is true for all that, and no alarm was raised by the rule that means slow disks.
-    assert found["shennong.precision_ratio[process-kill]"] == 1.0
+    assert found["shennong.precision_ratio[process-kill]"] == 0.0
     assert "shennong.precision_ratio[disk-slow]" not in found
 
 
-def test_the_time_to_detect_is_that_to_the_first_alarm_and_a_missed_fault_is_open() -> None:
+def test_the_time_to_detect_is_that_to_the_first_alarm_and_a_missed_fault_has_none() -> None:
     missed = ("disk-slow", "r2/m2/d0", 100.0, 400.0)
     found = of(run([missed, SLOW], [("slow-disk", "r1/m1/d0", 660.0), ("slow-disk", "r1/m1/d0", 900.0)]))
-    assert found["shennong.detect_s.count"] == found["shennong.detect_s.open"] == 1
-    assert found["shennong.detect_s.max"] == AtLeast(300.0 + GRACE_S)
-    assert isinstance(found["shennong.detect_s.max"], AtLeast)
-    assert found["shennong.detect_s[disk-slow].p50"] == pytest.approx((60 + 300 + GRACE_S) / 2)
+    assert found["shennong.detect_s.count"] == found["shennong.missed_count"] == 1
+    assert found["shennong.detect_s.open"] == 0
+    assert found["shennong.detect_s.max"] == found["shennong.detect_s[disk-slow].p50"] == 60
+    assert not isinstance(found["shennong.detect_s.max"], AtLeast)
 
 
 def test_an_alarm_notices_the_fault_that_lasts_and_not_one_before() -> None:
-    short = ("disk-full", "r1/m1/d0", 600.0, 610.0)
-    again = ("disk-full", "r1/m1/d0", 850.0, 1000.0)
+    short = ("disk-slow", "r1/m1/d0", 600.0, 610.0)
+    again = ("disk-slow", "r1/m1/d0", 850.0, 1000.0)
     found = of(run([short, again], [("slow-disk", "r1/m1/d0", 890.0)]))
     assert found["shennong.recall_ratio"] == 0.5
-    assert found["shennong.detect_s.p50"] == pytest.approx((40 + 10 + GRACE_S) / 2)
+    assert found["shennong.detect_s.p50"] == 40
     # The alarm is still there when a third one starts.
-    found = of(run([again, ("disk-full", "r1/m1/d0", 1001.0, 1100.0)], [("slow-disk", "r1/m1/d0", 890.0)]))
+    found = of(run([again, ("disk-slow", "r1/m1/d0", 1001.0, 1100.0)], [("slow-disk", "r1/m1/d0", 890.0)]))
     assert (found["shennong.recall_ratio"], found["shennong.detect_s.p50"]) == (1.0, 20.0)
 
 
@@ -207,3 +211,147 @@ def test_pairs_are_those_of_a_comparison_of_all_with_all() -> None:
         assert found["shennong.precision_ratio"] == pytest.approx(len(true) / (len(true) + false))
         assert float(found["shennong.recall_ratio"]) == pytest.approx(noticed / 6)
         assert math.isfinite(found["shennong.detect_s.p50"])
+
+
+CRASH_RULE = (("silent", "machine-crash"),)
+CRASH = ("machine-crash", "r1/m1", 600.0, 640.0)
+PAUSE = ("process-pause", "shennong.agent@r1/m1", 700.0, 705.0)
+
+
+@pytest.mark.parametrize(
+    ("kind", "target", "is_true"),
+    [
+        ("machine-loss", "r1/m1", True),
+        ("rack-power-loss", "r1", True),
+        ("zone-loss", "r1", True),
+        ("switch-loss", "r1/switch", False),
+        ("process-kill", "shennong.agent@r1/m1", False),
+        ("cluster-brownout", "r1/m1", False),
+    ],
+)
+def test_a_crash_alarm_is_true_only_for_faults_that_crash_machines(kind: str, target: str, is_true: bool) -> None:
+    values = of(run([(kind, target, 600.0, 700.0)], [("silent", "r1/m1", 620.0)], rules=CRASH_RULE))
+    assert values["shennong.precision_ratio"] == values[f"shennong.recall_ratio[{kind}]"] == float(is_true)
+    assert values.get("shennong.recall_ratio") == (1.0 if is_true else None)
+
+
+def test_a_brownout_that_cuts_the_power_is_a_crash() -> None:
+    down = facts("hardware.machine_crashed", "time_s machine cause", [(600.0, "r1/m1", "cluster-brownout")])
+    faults = [("cluster-brownout", machine, 600.0, 700.0) for machine in ("r1/m1", "r1/m2")]
+    values = of(run(faults, [("silent", "r1/m1", 620.0), ("silent", "r1/m2", 620.0)], rules=CRASH_RULE, more=down))
+    assert (values["shennong.precision_ratio"], values["shennong.recall_ratio"]) == (0.5, 1.0)
+
+
+def test_included_kinds_exist_and_include_what_these_include() -> None:
+    kinds = {str(branch.tag) for branch in branches(FaultConfig)}
+    for kind, included in INCLUDED_KINDS.items():
+        assert {kind, *included} <= kinds
+        assert all(set(INCLUDED_KINDS.get(other, ())) <= set(included) for other in included)
+
+
+def test_the_grace_ends_with_another_fault_or_a_recovery() -> None:
+    values = of(run([CRASH, PAUSE], [("silent", "r1/m1", 703.0)], rules=CRASH_RULE))
+    assert (values["shennong.precision_ratio"], values["shennong.missed_count"]) == (0.0, 1.0)
+    recovery = facts("shennong.alarm_resolved", "time_s rule subject", [(645.0, "silent", "r1/m1")])
+    alarms = [("silent", "r1/m1", 610.0), ("silent", "r1/m1", 703.0)]
+    assert of(run([CRASH], alarms, rules=CRASH_RULE, more=recovery))["shennong.precision_ratio"] == 0.5
+
+
+def test_one_kind_does_not_get_the_alarm_or_the_diagnosis_of_another() -> None:
+    named = facts("shennong.diagnosed", "time_s part rank", [(704.0, "r1/m1", 1)])
+    rules = (("silent", "machine-crash,process-pause"),)
+    values = of(run([CRASH, PAUSE], [("silent", "r1/m1", 703.0)], rules=rules, more=named))
+    for metric in ("shennong.recall_ratio", "shennong.root_cause_top1_ratio"):
+        assert [values[metric + kind] for kind in ("", "[machine-crash]", "[process-pause]")] == [0.5, 0.0, 1.0]
+
+
+@pytest.mark.parametrize(("end_s", "is_open"), [(HOUR - 16, False), (HOUR - 14, True), (None, True)])
+def test_a_fault_is_open_until_the_evaluation_after_its_end(end_s: float | None, is_open: bool) -> None:
+    faults = [("machine-crash", "r1/m1", 3000.0, end_s), ("disk-slow", "r2/m1/d0", 3000.0, None)]
+    values = of(run(faults, [], rules=CRASH_RULE))
+    assert isinstance(values["shennong.recall_ratio"], AtLeast) == is_open
+    assert values["shennong.missed_count"] == (not is_open)
+    assert not isinstance(values["shennong.recall_ratio[disk-slow]"], AtLeast)
+
+
+CRASHES_AND_PAUSES = """
+name: crashes-and-pauses
+duration: 3m
+cluster: {racks: 5, machines_per_rack: 2}
+shennong:
+  inspect: 1s
+  period: 1s
+  rules: [{name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 2s, detects: [machine-crash]}]
+faults:
+  - {kind: machine-crash, every: 1m, until: 150s, duration: 10s, target: {machine: r4/m1}}
+  - {kind: process-pause, every: 20s, until: 170s, duration: 6s, target: {role: shennong.agent, rack: r3, mode: one}}
+"""
+
+SHORT_OUTAGES = """
+name: short-outages
+duration: 40m
+cluster: {racks: 3, machines_per_rack: 2}
+pangu: {}
+shennong:
+  inspect: 60s
+  period: 1m
+  rules: [{name: down, kind: threshold, metric: process.up, below: 1, aggregate: min, detects: [process-kill]}]
+faults:
+  - {kind: process-kill, every: 195s, until: 37m, restart_after: 15s, target: {role: pangu.chunkserver, machine: r1/m1}}
+"""
+
+
+def test_a_crash_alarm_on_a_live_machine_is_false() -> None:
+    """Two crashes, and eight pauses that each silence a live machine for longer than the limit."""
+    values = build(load_text(CRASHES_AND_PAUSES)).run().metrics
+    assert values["shennong.alarms_count"] == 10
+    assert values["shennong.precision_ratio"] == pytest.approx(2 / 10)
+    assert values["shennong.false_alarms_per_machine_day"] == pytest.approx(8 * 480 / 10)
+    assert values["shennong.recall_ratio"] == 1
+
+
+def test_outages_between_two_samples_are_missed() -> None:
+    """Eleven outages of 15 s each move on by a quarter of a minute, so a sample sees every fourth."""
+    values = build(load_text(SHORT_OUTAGES)).run().metrics
+    assert values["shennong.missed_count"] in (8, 9)
+    assert values["shennong.detect_s.count"] + values["shennong.missed_count"] == 11
+    assert values["shennong.detect_s.max"] <= 15 + 60
+    assert not isinstance(values["shennong.detect_s.max"], AtLeast)
+
+
+def test_counts_are_those_of_a_walk_through_every_second() -> None:
+    """Faults of mixed kinds on a grid of times and machines, with alarms of several rules at drawn seconds."""
+    draws = np.random.default_rng(11)
+    rules = (("silent", "machine-crash"), ("stuck", "process-pause,disk-hang"))
+    meant = {"silent": {"machine-crash", "machine-loss"}, "stuck": {"process-pause", "disk-hang"}}
+    kinds = ["machine-crash", "machine-loss", "process-pause", "disk-hang", "clock-skew"]
+    faults = [
+        (str(draws.choice(kinds)), f"r{rack}/m1", start_s, start_s + 200.0)
+        for start_s in (0.0, 1000.0, 2000.0)
+        for rack in range(12)
+    ]
+    alarms = []
+    true = set()
+    false_count = 0
+    for second in range(3000):
+        if draws.uniform() < 0.05:
+            rule = str(draws.choice(list(meant)))
+            machine = f"r{draws.integers(0, 12)}/m1"
+            alarms.append((rule, machine, float(second)))
+            causes = {
+                (kind, start_s, target)
+                for kind, target, start_s, end_s in faults
+                if target == machine and kind in meant[rule] and start_s <= second <= end_s + GRACE_S
+            }
+            true |= causes
+            false_count += not causes
+    values = of(run(faults, alarms, rules=rules))
+    claimed_count = sum(kind != "clock-skew" for kind, *_ in faults)
+    assert 0 < len(true) < claimed_count < len(faults)
+    assert values["shennong.precision_ratio"] == pytest.approx(len(true) / (len(true) + false_count))
+    assert values["shennong.false_alarms_per_machine_day"] == pytest.approx(false_count * 24 / 10)
+    assert values["shennong.recall_ratio"] == pytest.approx(len(true) / claimed_count)
+    assert values["shennong.missed_count"] == claimed_count - len(true)
+    for kind in kinds:
+        missed_count = sum(fault[0] == kind for fault in faults) - sum(cause[0] == kind for cause in true)
+        assert values[f"shennong.missed_count[{kind}]"] == missed_count

@@ -77,7 +77,8 @@ def _bars(
 
 _CAPTION = (
     "Alarms of each rule from the moment in which they fired until they were resolved, and the faults of each kind, in "
-    "run 0. A true alarm was raised for a component hit by a fault, for its machine or its rack, while the fault "
-    "lasted or up to 5 minutes later. A fault is noticed, by whichever rule, when such an alarm is raised while it "
-    "lasts or still fires when it starts. An alarm after the end of a fault notices the one that ended last."
+    "run 0. A true alarm was raised for a component hit by a fault that its rule is meant to detect, for its machine or "
+    "its rack, while the fault lasted or soon after. A fault is noticed when such an alarm is raised while it lasts or "
+    "still fires when it starts. An alarm after the end of a fault notices the one that ended last. Faults that no rule "
+    "is meant to detect are drawn as missed, but do not lower the share of all faults detected."
 )

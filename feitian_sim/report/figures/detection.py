@@ -71,8 +71,9 @@ def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]], width_in: 
         "detection",
         "Detection of faults",
         "For each kind of fault: the share that a rule meant for it noticed; of the alarms of these rules the share that "
-        "was true; the median time from the start of a fault to its first alarm; alarms without a cause. For all faults "
-        "any alarm counts. Whiskers: 95 % intervals over runs. Hollow: a lower bound, as faults had not been noticed.",
+        "was true; the median time from the start of a noticed fault to its first alarm; the alarms that were not true. "
+        "All faults: those that a rule is meant to detect. Whiskers: 95 % intervals over runs. Hollow: a lower bound, as "
+        "a fault could still be noticed when the run ended.",
     )
 
 
