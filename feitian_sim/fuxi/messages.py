@@ -405,18 +405,20 @@ class Registered:
     """FuxiMaster to application master: confirms registration, listing its resources and the disabled machines.
 
     ``holdings`` are the granted resources, as reported by the Tubos. Grant messages with sequence numbers up to
-    ``settled`` are either included in them or cancelled.
+    ``settled`` are either included in them or cancelled. ``lost`` tells a master that has just started which machines are
+    lost at present: its predecessor may have left outputs there.
     """
 
     epoch: int
     holdings: tuple[Holding, ...]
     disabled: tuple[str, ...] = ()
     settled: int = 0
+    lost: tuple[str, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.holdings))
+        return per_item(128, len(self.holdings) + len(self.lost))
 
 
 @record
@@ -441,7 +443,7 @@ class Demand:
 class Granted:
     """FuxiMaster to application master: grants, or revocations if negative (preemption or a lost machine).
 
-    - ``lost``: machines that were lost, with all their processes.
+    - ``lost``: machines that were lost, with all their processes and outputs. Every application is told.
     - ``disabled``: machines that get no more grants.
     - ``enabled``: machines that may get grants again.
     - ``requested``: units to return for fairness, each after its worker finishes its current instance; a negative count

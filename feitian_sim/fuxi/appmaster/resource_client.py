@@ -63,7 +63,7 @@ class AppEvents(Protocol):
         ...
 
     def lost(self, machine: str) -> None:
-        """Handle the loss of ``machine`` and of every process that ran on it."""
+        """Handle the loss of ``machine`` and of every process and output on it; the application may have had none."""
         ...
 
     def disabled(self, machine: str) -> None:
@@ -342,6 +342,8 @@ class ResourceClient:
             self._holdings = {
                 (holding.unit, holding.machine): holding.count for holding in reply.holdings if holding.unit
             }
+            for machine in reply.lost:
+                self._events.lost(machine)
             self._events.restored(dict(self._holdings))
         for machine in [name for name in self._disabled if name not in reply.disabled]:
             self._may_use_again(machine)

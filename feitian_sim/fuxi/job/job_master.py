@@ -59,6 +59,8 @@ class JobMaster:
         self.pool = WorkerPool(self.tasks, config, attempt, delays)
         self.streams = PipelinedEdges(self.tasks, config.stream_timeout)
         self._holdings: dict[tuple[int, int], int] = {}
+        # By task: lost machines with outputs that no consumer needs at present.
+        self._unneeded_losses: dict[int, dict[int, None]] = {}
         self._check_ns: int | None = None
         #: Running instances adopted from an earlier JobMaster.
         self.adopted = 0
@@ -199,13 +201,26 @@ class JobMaster:
         for key in [key for key in self._holdings if key[1] == machine]:
             del self._holdings[key]
         for task in self.tasks:
-            if task.leaves_local and self._references.is_needed(task.number):
-                self.output_lost(task.number, machine, now_ns)
+            if task.leaves_local:
+                self._unneeded_losses.setdefault(task.number, {})[machine] = None
             self.pool.touched[task.number] = None
+        self._requeue_needed_losses(now_ns)
         self.pool.settle(now_ns)
 
     def output_lost(self, number: int, machine: int, now_ns: int) -> None:
-        """Requeue the instances of task ``number`` whose output on ``machine`` was lost."""
+        """Requeue the instances of task ``number`` whose output on ``machine`` was lost, and their lost inputs."""
+        self._requeue_outputs(number, machine)
+        self._requeue_needed_losses(now_ns)
+
+    def _requeue_needed_losses(self, now_ns: int) -> None:
+        """Requeue the lost outputs that are needed. Consumers come first: one that runs again needs its inputs again."""
+        for number in sorted(self._unneeded_losses, reverse=True):
+            if self._references.is_needed(number):
+                for machine in self._unneeded_losses.pop(number):
+                    self._requeue_outputs(number, machine)
+        self._open(now_ns)
+
+    def _requeue_outputs(self, number: int, machine: int) -> None:
         task = self.tasks[number]
         for instance in task.table.on(machine).tolist():
             if task.table.state[instance] == COMMITTED:
@@ -213,7 +228,6 @@ class JobMaster:
             task.again(instance)
             self.commits.lost()
         self.pool.touched[number] = None
-        self._open(now_ns)
 
     def disabled(self, machine: int, now_ns: int) -> None:
         """Handle a disabled machine: assign nothing new there, and stop its workers once they are idle."""

@@ -55,6 +55,8 @@ class JobServer(AppMasterServer):
         self._splits: list[list[Split]] | None = None
         self._snapshot: Snapshot | None = None
         self._is_claimed = False
+        # Machines that were lost before the core existed; the snapshot may list outputs on them.
+        self._lost_in_startup: list[str] = []
         self._has_ended = False
         # The report of workers to which the core reacts now, until its answer is being computed.
         self._report: Report | None = None
@@ -130,7 +132,15 @@ class JobServer(AppMasterServer):
             return
         core.restore(self._snapshot, {(unit - 1, self._place(name)): count for (unit, name), count in self._held.items()})
         self._record.planned()
+        for machine in self._lost_in_startup:
+            core.lost(self._place(machine), self._sim.now)
         self._recover_workers()
+
+    def lost(self, machine: str) -> None:
+        """Handle a lost machine. During startup, keep the notice until the snapshot is restored."""
+        if self.core is None:
+            self._lost_in_startup.append(machine)
+        super().lost(machine)
 
     def _finish_recovery(self) -> None:
         for task in self.core.tasks if self.core is not None and self.core.is_held else ():

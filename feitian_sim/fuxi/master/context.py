@@ -116,8 +116,6 @@ class MachineState:
     allow: AllowBox = field(default_factory=AllowBox)
     #: By application: the latest command to end its processes here, until the Tubo acknowledges it.
     ends: dict[str, EndApp] = field(default_factory=dict)
-    #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
-    surprised: dict[str, None] = field(default_factory=dict)
 
     @property
     def disabled(self) -> bool:
@@ -253,7 +251,7 @@ class MasterContext:
             self.notify_app(app.name)
 
     def notify_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """Notify an application that its resources on a machine are lost.
+        """Notify an application that its resources and outputs on a machine are lost.
 
         Grants on that machine that were not yet sent are dropped and requested again, since the application is still
         waiting for them.
@@ -267,7 +265,7 @@ class MasterContext:
         self.notify_app(app.name)
 
     def settle_claims(self, machine: MachineState, now_ns: int) -> None:
-        """Verify the resources that applications claim on a machine, now that it has reported or been lost."""
+        """Verify the resources that applications claim on a machine, now that it has reported."""
         for app in self.apps.values():
             if machine.index in app.claims:
                 self.claimed(app, machine, now_ns)

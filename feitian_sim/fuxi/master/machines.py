@@ -179,8 +179,6 @@ class Machines:
             return
         machine.received = message.seq
         for freed in message.freed:
-            if freed.reason != "stopped":
-                machine.surprised[freed.app] = None
             context.apply(context.scheduler.freed(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
         for master in message.masters:
             if isinstance(master, MasterExit):
@@ -199,7 +197,11 @@ class Machines:
                 self.lose(machine, now_ns)
 
     def lose(self, machine: MachineState, now_ns: int) -> None:
-        """Declare a machine lost: release its resources, notify its applications, and restart its masters."""
+        """Declare a machine lost: release its resources, notify all applications, and restart its masters.
+
+        Only an application knows whether it depends on the machine: a job may have left outputs there. YARN likewise
+        reports an unusable node to every application master.
+        """
         context = self._context
         was_lost = machine.standing == "lost"
         machine.standing = "lost"
@@ -207,18 +209,14 @@ class Machines:
         context.emit(MachineEvicted(machine.name, context.epoch))
         machine.allow.reset()
         machine.ends.clear()
-        there = dict.fromkeys(app for app, _, _, _, _ in context.scheduler.on_machine(machine.index))
+        has_work = bool(context.scheduler.on_machine(machine.index))
         # A drained machine without work may be switched off: that is no loss.
-        if not was_lost and (there or not machine.drained):
+        if not was_lost and (has_work or not machine.drained):
             context.emit(MachineLost(machine.name, now_ns - self._last_seen_ns.get(machine.index, self._started_ns)))
         moves = context.scheduler.machine_gone(machine.index)
-        concerned, machine.surprised = there | machine.surprised, {}
-        for name in concerned:
-            app = context.apps.get(name)
-            if app is not None:
-                context.notify_lost(app, machine, now_ns)
-        # Before a machine has reported to this FuxiMaster, only its applications know what they have there.
-        context.settle_claims(machine, now_ns)
+        for app in context.apps.values():
+            app.claims.pop(machine.index, None)
+            context.notify_lost(app, machine, now_ns)
         context.apply(moves, now_ns)
         for mastered_app in self._mastered(machine):
             self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)

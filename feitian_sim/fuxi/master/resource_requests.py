@@ -55,7 +55,10 @@ class ResourceRequests:
         app.registered = True
         holdings = () if again else tuple(Holding(u, m.name, count) for u, m, count in context.holdings(app.name))
         disabled = tuple(machine.name for machine in context.machines if machine.disabled)
-        context.do(Reply(ticket, Registered(context.epoch, holdings, disabled, app.grants.settled)))
+        # Any other master has these notices in its outbox.
+        is_new = message.epoch == 0
+        lost = tuple(machine.name for machine in context.machines if machine.standing == "lost") if is_new else ()
+        context.do(Reply(ticket, Registered(context.epoch, holdings, disabled, app.grants.settled, lost)))
         if message.progress is not None:
             context.scheduler.report(app.name, message.progress)
         try:
