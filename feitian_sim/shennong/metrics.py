@@ -235,9 +235,9 @@ METRICS: tuple[Metric, ...] = (
         "Share of the alarms (shennong.alarm_fired) that were true: raised for a part that a fault had affected, for its "
         "machine or its rack, if the rule's detects is empty or covers the fault. An alarm on a gauge of a service "
         "counts for the covered faults wherever they are. Its samples must be from the time of the fault; or it comes up "
-        "to 5 minutes after the end, before the rule has seen the part recover and before a fault that it does not cover. "
-        "The true alarms of one rule for one fault count once. A false alarm of the warm-up counts if it keeps firing. "
-        "For one kind of faults: of the alarms of rules that name this kind.",
+        "to 5 minutes after the end, before the rule has seen the part recover and before a fault that it does not "
+        "cover. The true alarms of one rule for one fault count once. A false alarm of the warm-up counts if it keeps "
+        "firing. For one kind of faults: of the alarms of rules that name this kind.",
         _precision,
         kinds=_FAULT_KINDS,
         label="alarm precision",

@@ -156,8 +156,8 @@ class RuleOptions(StrictModel):
     detects: tuple[str, ...] = Field(
         default=(),
         description="Kinds of faults that the rule is meant to detect. Its alarms are true only for these, and for "
-        "faults that include them, as rack-power-loss includes machine-crash. Default none: any fault makes an alarm true. "
-        "Source: set by the experiment.",
+        "faults that include them, as rack-power-loss includes machine-crash. Default none: any fault makes an alarm "
+        "true. Source: set by the experiment.",
         examples=[["disk-slow"]],
     )
 
