@@ -147,6 +147,17 @@ class LocalReplicas:
             return False
         return replica.sound and chunk not in self._quarantined
 
+    def are_newer(self, chunks: Ints, versions: Ints) -> npt.NDArray[np.bool_]:
+        """Return a mask of the ``chunks`` whose replica is here, is not quarantined, and is above the given version."""
+        is_row, row_versions, _ = self.store.untouched(chunks)
+        held_versions = np.where(is_row, row_versions, 0).astype(np.int64)
+        for place, chunk in enumerate(chunks.tolist()):
+            if chunk in self._quarantined:
+                held_versions[place] = 0
+            elif self.store.is_own(chunk) and (replica := self.store.get(chunk)) is not None:
+                held_versions[place] = replica.version
+        return held_versions > versions
+
     def quarantine(self, chunk: int) -> bool:
         """Quarantine a damaged replica. Return False if it is already quarantined or does not exist."""
         if chunk in self._quarantined or self.store.get(chunk) is None:

@@ -281,14 +281,23 @@ class ChunkServer:
         call.reply(VersionTaken(order.chunk, order.version, length_bytes, was_ahead))
 
     def _drop(self, call: IncomingCall) -> None:
-        if self._fence.admits(call.message.epoch):
-            self._give_up(np.array(call.message.chunks, dtype=np.int64))
+        order: DropReplicas = call.message
+        if self._fence.admits(order.epoch):
+            self._give_up(np.array(order.chunks, dtype=np.int64), np.array(order.versions, dtype=np.int64))
             call.reply(Done())
         else:
             call.reply(Failed(DEPOSED))
 
-    def _give_up(self, chunks: Ints) -> None:
-        """Remove replicas, together with their leases and writes in progress."""
+    def _give_up(self, chunks: Ints, versions: Ints) -> None:
+        """Remove replicas up to these versions, together with their leases and writes in progress.
+
+        A newer replica is not the one that the master meant. It is reported again, so that the master decides anew.
+        """
+        is_newer = self.replicas.are_newer(chunks, versions)
+        for chunk in chunks[is_newer].tolist():
+            self.replicas.store.note(chunk)
+            self._changed()
+        chunks = chunks[~is_newer]
         for chunk in chunks.tolist():
             self._leases.pop(chunk, None)
             self._writes.dropped(chunk)
@@ -383,7 +392,7 @@ class ChunkServer:
             return 0
         self._reported = max(self._reported, reply.changes)
         if len(reply.drop):
-            self._give_up(reply.drop)
+            self._give_up(reply.drop, reply.versions)
         if not reply.changes and self.replicas.store.changes:
             # The master could not evaluate all of them yet.
             self._changed()

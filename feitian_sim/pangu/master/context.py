@@ -21,7 +21,7 @@ from feitian_sim.pangu.master.orphaned_replicas import OrphanedReplicas
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
-from feitian_sim.pangu.messages.master import Cloned, DropReplicas
+from feitian_sim.pangu.messages.master import FINAL_VERSION, Cloned, DropReplicas
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.runtime.failure_detector import FailureDetector
@@ -215,7 +215,17 @@ class MasterContext:
         A lost command is retried (:mod:`.orphaned_replicas`).
         """
         self.doubt(server, chunks)
-        return Send(server, DropReplicas(chunks, self.incarnation), self.config.client.call_deadline)
+        versions = tuple(map(self._get_version_to_drop, chunks))
+        return Send(server, DropReplicas(chunks, versions, self.incarnation), self.config.client.call_deadline)
+
+    def _get_version_to_drop(self, chunk: int) -> int:
+        """Return the highest version of a chunk that a drop command issued now applies to.
+
+        The logged version would not do for a sealed chunk: its replicas may have the unlogged one that sealed it.
+        """
+        table = self.state.chunks
+        can_change = table.knows(chunk) and (chunk in table.blocks or not table.sealed[chunk])
+        return table.version(chunk) if can_change else FINAL_VERSION
 
     def clone_without_use(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
         """Clean up after a clone that produced no usable replica; ``reply`` is None if there was no answer.

@@ -57,9 +57,9 @@ class ReplicaTracker:
         view = context.view
         if context.state.roster.is_out(server):
             # No file needs the replicas of a server that was retired or not added yet.
-            return [Reply(ticket, HoldingsRead(report.chunks, context.incarnation, report.changes))]
+            return [Reply(ticket, HoldingsRead(report.chunks, report.versions, context.incarnation, report.changes))]
         if not report.first and server not in context.registered:
-            return [Reply(ticket, HoldingsRead(report.chunks[:0], 0))]
+            return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], 0))]
         context.registered[server] = None
         report = self._without_coming(report)
         if report.first:
@@ -81,7 +81,7 @@ class ReplicaTracker:
         # A replica whose version is just being agreed on is not counted yet, and is reported again, too.
         opening = np.array([context.is_opening(chunk) for chunk in stale.tolist()], dtype=np.bool_)
         # So is one that seems too short or too old for a chunk that has just changed: the report may be older.
-        opening |= self._may_have_caught_up(report, good, now_ns)[~good]
+        opening |= self._may_have_caught_up(stale, now_ns)
         changing, read = doubtful[~certain], report.changes if certain.all() and not opening.any() else 0
         stale = stale[~opening & ~np.isin(stale, changing)]
         if report.first:
@@ -90,7 +90,7 @@ class ReplicaTracker:
         else:
             missing = doubtful[certain]
             if known.all() and not len(missing):
-                return [Reply(ticket, HoldingsRead(missing, context.incarnation, read))]
+                return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], context.incarnation, read))]
         fresh = report.chunks[good & ~known]
         enough = context.missing(fresh) <= 0
         surplus, wanted = fresh[enough], fresh[~enough]
@@ -117,33 +117,28 @@ class ReplicaTracker:
         exchanged |= stand_ins
         effects += [context.drop(other, (chunk,)) for chunk, other in exchanged.items()]
         not_needed = np.array([chunk for chunk in surplus.tolist() if chunk not in exchanged], dtype=np.int64)
-        drop = np.sort(np.concatenate([stale, not_needed]))
+        drop = np.concatenate([stale, not_needed])
         if len(drop) and (is_cloned := np.isin(drop, self._list_unconfirmed(server))).any():
             # This answer may arrive after the clone is stored, and would drop it.
             context.orphans.add(server, drop[is_cloned].tolist(), now_ns)
             drop = drop[~is_cloned]
-        return [*effects, Reply(ticket, HoldingsRead(drop, context.incarnation, read))]
+        is_dropped = np.isin(report.chunks, drop)
+        answer = HoldingsRead(report.chunks[is_dropped], report.versions[is_dropped], context.incarnation, read)
+        return [*effects, Reply(ticket, answer)]
 
     def _list_unconfirmed(self, server: int) -> list[int]:
         """Return the chunks that are being copied to a server, and its orphans, which include unanswered copies."""
         return [*self._context.repair.slots.list_incoming(server), *self._context.orphans.list_on(server)]
 
-    def _may_have_caught_up(self, report: Holdings, good: npt.NDArray[np.bool_], now_ns: int) -> npt.NDArray[np.bool_]:
-        """Return a mask of the reported replicas that are too short or too old, but may be good since the report.
+    def _may_have_caught_up(self, stale: Ints, now_ns: int) -> npt.NDArray[np.bool_]:
+        """Return a mask of the replicas that were reported too short or too old, but may be good since the report.
 
-        Their chunk changed within the last call deadline. They have its version, or the log says that they took it.
+        Their chunk changed within the last call deadline, so the report may be older than the change.
         """
         context = self._context
-        table = context.state.chunks
-        since_ns = now_ns - context.config.client.call_deadline
-        may_be_good = np.zeros(len(good), dtype=np.bool_)
-        places = np.flatnonzero(~good)
-        for place in places[~context.locations.untouched_since(report.chunks[places], since_ns)].tolist():
-            chunk = int(report.chunks[place])
-            if table.knows(chunk):
-                is_logged = chunk in table.blocks and table.counts_on(chunk, report.server)
-                may_be_good[place] = is_logged or table.versions[chunk] <= report.versions[place]
-        return may_be_good
+        has_changed = ~context.locations.untouched_since(stale, now_ns - context.config.client.call_deadline)
+        has_changed[has_changed] = [context.state.chunks.knows(chunk) for chunk in stale[has_changed].tolist()]
+        return has_changed
 
     def _without_coming(self, report: Holdings) -> Holdings:
         """Return the chunk report without the copies that the master has requested but not yet seen confirmed.

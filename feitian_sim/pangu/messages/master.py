@@ -393,6 +393,8 @@ class HoldingsRead:
     """Master to chunk server: reply to a chunk report, listing stale, surplus and orphaned replicas to drop."""
 
     drop: Ints
+    #: The version in which each of them was reported. A replica that has a higher one by now is kept.
+    versions: Ints
     #: The master's incarnation, by which a server notices a new one; 0 when the server must register first.
     incarnation: int
     #: Number of the server's replica changes that need not be reported again.
@@ -579,11 +581,17 @@ class CopyHot:
     is_renewal: bool = False
 
 
+#: The version that a drop command names for a chunk that will never get a new one, because it is sealed or deleted.
+FINAL_VERSION = 2**63 - 1
+
+
 @record
 class DropReplicas:
     """Master to a chunk server: drop these replicas. Answered by :class:`Done`."""
 
     chunks: tuple[int, ...]
+    #: The highest version to drop, for each chunk. A replica with a higher one is kept, and reported again.
+    versions: tuple[int, ...]
     #: Epoch of the master that commands: its fencing token.
     epoch: int = 0
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from types import SimpleNamespace
+
 import numpy as np
 import pytest
 
@@ -185,6 +188,55 @@ def test_a_late_registration_does_not_cost_a_replica_that_has_taken_the_new_vers
     effects = harness.core.handle(0, report, harness.sim.now)
     answer = next(effect.message for effect in effects if isinstance(effect, Reply))
     assert (answer.drop.tolist(), answer.changes) == ([], 0)
+
+
+def _start_log() -> tuple[CellHarness, int, int, Callable[[], object]]:
+    """Return a cell with a log of one open chunk, the chunk, a holder, and a function that raises the version."""
+    harness = CellHarness(lease="2s")
+    client = harness.client()
+    harness.do(client.create("/log"))
+    harness.do(client.append("/log", MIB))
+    (chunk,) = harness.chunks("/log")
+    harness.run(harness.sim.now / SECOND + 10)
+    return harness, chunk, harness.holders(chunk)[0], lambda: harness.do(client.append("/log", MIB))
+
+
+def test_a_late_registration_does_not_cost_an_ordinary_replica_either():
+    harness, _, server, raise_version = _start_log()
+    early = harness.cell.local_replicas[server].holdings()
+    raise_version()
+    harness.core._replicas.dead(server, harness.sim.now)
+    report = Holdings(server, True, 1 << 40, 0, *early, np.zeros(0, dtype=np.int64), 7)
+    effects = harness.core.handle(0, report, harness.sim.now)
+    answer = next(effect.message for effect in effects if isinstance(effect, Reply))
+    assert (answer.drop.tolist(), answer.changes) == ([], 0)
+
+
+@pytest.mark.parametrize("is_answer", [False, True], ids=["command", "answer to a report"])
+@pytest.mark.parametrize("state", ["unchanged", "newer", "newer and damaged"])
+def test_a_late_order_to_drop_spares_only_a_sound_newer_replica(monkeypatch, state: str, is_answer: bool):
+    servers: list[ChunkServer] = []
+    start = ChunkServer._start
+    monkeypatch.setattr(ChunkServer, "_start", lambda server: (servers.append(server), start(server)))
+    harness, chunk, holder, raise_version = _start_log()
+    replicas = harness.cell.local_replicas[holder]
+    server = next(server for server in servers if server.replicas is replicas)
+    command = harness.core.context.drop(holder, (chunk,)).message
+    report = Holdings(holder, True, 1 << 40, 0, *replicas.holdings(), np.zeros(0, dtype=np.int64), 7)
+    if state != "unchanged":
+        raise_version()
+    if state == "newer and damaged":
+        replicas.quarantine(chunk)
+    changes = len(replicas.store.changes)
+    if is_answer:
+        # To this master, the report is too old to doubt.
+        harness.core.context.state.chunks.raise_version(chunk, 9)
+        effects = harness.core.handle(0, report, harness.sim.now + 60 * SECOND)
+        server.registered(next(effect.message for effect in effects if isinstance(effect, Reply)))
+    else:
+        server._drop(SimpleNamespace(message=command, reply=lambda _: None))
+    assert (replicas.store.get(chunk) is not None) == (state == "newer")
+    assert replicas.store.changes[changes:] == [chunk]
 
 
 def test_a_damaged_replica_has_one_retry_loop_while_no_master_answers(monkeypatch: pytest.MonkeyPatch):
