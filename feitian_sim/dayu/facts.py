@@ -231,6 +231,8 @@ class StrategyConfigured(Fact):
     canary_ns: int
     soak_ns: int
     batch: float
+    #: Whether a command, an answer or ``on_alarm`` of the scenario asks for a pause.
+    may_pause: bool = False
 
 
 @fact("dayu.role_known", canonical=False, detail=True)

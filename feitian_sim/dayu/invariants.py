@@ -485,7 +485,7 @@ class RolloutsEnd(_RolloutInvariant):
         if self.excuse("source-outside-core", self._spreads_package and not self._has_packages):
             return
         # Run-wide by design: one rollout runs at a time, and a pause stops all of it.
-        if self.excuse("paused", self._installed.is_paused):
+        if self.excuse("paused", self._installed.is_paused and self._installed.strategy.may_pause):
             return
         self.evaluated += 1
         if self._waits is None:

@@ -184,7 +184,9 @@ class DayuCell:
 
     def _emit_for_checkers(self) -> None:
         sim, strategy = self._sim, self._config.strategy
-        sim.trace(StrategyConfigured, self._config.version, strategy.canary_duration, strategy.soak, strategy.batch)
+        config = self._config
+        may_pause = "pause" in (strategy.on_alarm, *config.answers, *(order.kind for order in config.commands))
+        sim.trace(StrategyConfigured, config.version, strategy.canary_duration, strategy.soak, strategy.batch, may_pause)
         for role in self.roles:
             keeps_majority = role.is_group and not strategy.allow_outage
             max_unavailable = strategy.max_unavailable.get(role.name, 0)

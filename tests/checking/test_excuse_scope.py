@@ -314,6 +314,16 @@ def test_only_a_fault_on_the_related_object_excuses(excuse: str, history: Callab
         _replay(invariant_id, history(lambda _, unrelated: unrelated))
 
 
+def test_only_a_pause_that_the_scenario_asks_for_excuses_a_rollout():
+    def pause(*, may_pause: bool) -> list[Any]:
+        strategy = dayu.StrategyConfigured("1.0", 0, SECOND, 1.0, may_pause)
+        return [strategy, dayu.PauseChanged(1, True, False), 1000, Unfinished(dayu.RolloutEnded.kind, "", "", 0, 1, "")]
+
+    assert list(_replay("DY1", pause(may_pause=True)).excused) == ["paused"]
+    with pytest.raises(InvariantViolated, match="no reason to wait"):
+        _replay("DY1", pause(may_pause=False))
+
+
 def _names(argument: ast.expr) -> list[str]:
     if isinstance(argument, ast.IfExp):
         return _names(argument.body) + _names(argument.orelse)

@@ -116,7 +116,7 @@ class LeaderTerm:
 
     def _emit_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
         if self._sim.facts.wants(CloneRequested):
-            self._sim.emit(clone_requested(self.core.context, order, target))
+            self._sim.emit(clone_requested(self.core.context, order, target, self._sim.now))
 
     def _emit_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
         for ordered in drops_requested(self.core.context, server, chunks, cause):

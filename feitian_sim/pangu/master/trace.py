@@ -102,13 +102,15 @@ def tree_fact(member: str, state: MasterState, reason: str) -> TreeStatus:
     return TreeStatus(member, state.records_applied, total, reason)
 
 
-def clone_requested(context: MasterContext, command: CloneChunk | RebuildPiece, target: int) -> CloneRequested:
+def clone_requested(
+    context: MasterContext, command: CloneChunk | RebuildPiece, target: int, now_ns: int
+) -> CloneRequested:
     """Return a trace fact for a repair command, with the concurrency counts and limits that checkers verify."""
     view, maximum = context.view, context.repair.slots.max_clones
     clone = context.repair.slots.running.get(command.chunk)
     copies = clone.copies_left if clone is not None else context.locations.copies(command.chunk)
     if isinstance(command, CloneChunk):
-        source, instead = command.source, _instead(context, command, copies, target)
+        source, instead = command.source, _instead(context, command, copies, target, now_ns)
     else:
         # Of several sources the one that is nearest to its limit.
         sources = [command.stripe.servers[piece] for piece in command.reads]
@@ -131,28 +133,36 @@ def clone_requested(context: MasterContext, command: CloneChunk | RebuildPiece, 
     )
 
 
-def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int) -> int:
+def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int, now_ns: int) -> int:
     """Return a due chunk with fewer copies that could have used this source and target, or -1 if none.
 
     Chunks of random access files are ignored, because their version changes between planning a clone and sending its
     command. So are placement groups that backfill, since each has its own source and target.
+
+    Whether a chunk is due follows from ``pangu.repair``, and is not asked of the planner or the queue, which are under
+    test. If the scenario replaces the planner's delays, no chunk is known to be due.
     """
+    config = context.config.repair
     table, source = context.state.chunks, command.source
     if command.chunk in table.blocks or context.stripe_policy.backfills:
         return -1
-    for chunk in context.repair.queue.waiting:
+    if context.repair.planner.is_overridden("compute_delay_ns"):
+        return -1
+    for chunk, since_ns in context.repair.queue.waiting.items():
         holders = context.locations.servers(chunk)
         if not 0 < len(holders) < copies or source not in holders or target in holders:
             continue
         if not table.knows(chunk) or not table.sealed[chunk] or chunk in table.blocks or table.is_coded(chunk):
             continue
+        if config.delay and (config.delays_last_copy or len(holders) > 1) and now_ns <= since_ns + config.delay:
+            continue
         if target in context.repair.failures.get_avoided(chunk):
             continue
-        if stays_in_rack(context.config.repair, context.policy, holders):
+        if stays_in_rack(config, context.policy, holders):
             continue
         if int(target) not in context.view.candidates(holders, int(table.lengths[chunk])).tolist():
             continue
-        if context.policy.satisfied(context.view, (*holders, target)) and not context.repair.queue.is_delayed(chunk):
+        if context.policy.satisfied(context.view, (*holders, target)):
             return chunk
     return -1
 

@@ -82,6 +82,15 @@ def test_a_finder_is_switched_off():
     assert not run_known_trial(mutant, without=("NW9L",)).caught
 
 
+@pytest.mark.slow
+def test_a_repair_queue_cannot_excuse_its_own_delay():
+    mutant = next(mutant for mutant in MUTANTS if mutant.id == "OWN-97")
+    found = hunt_from_known_seed(mutant, 1)
+    assert found.hits
+    assert found.caught
+    assert found.finding.invariant == "PG12"
+
+
 def _row(name: str, by: dict[str, int], alone: dict[str, Alone] | None = None) -> Row:
     return Row(name, "?", 5, 5, by, (), (1,) * 5, 5, 1.0, alone=alone or {})
 

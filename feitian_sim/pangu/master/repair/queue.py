@@ -122,10 +122,6 @@ class RepairQueue:
         """When the next delay ends; None if no chunk is delayed."""
         return self._delayed[0][0] if self._delayed else None
 
-    def is_delayed(self, chunk: int) -> bool:
-        """Return whether a waiting chunk is within the delay that applies to it now. This scans all delays."""
-        return (self._compute_due_ns(chunk), chunk) in self._delayed
-
     def add(self, chunks: Iterable[int], now_ns: int, queued_ns: int | None) -> None:
         """Queue or delay chunks. ``queued_ns``: when they were first queued, if they return for a further replica."""
         earlier_count = self.due_count

@@ -305,6 +305,15 @@ def _first_come_first_served(patch: Patch, hit: Hit) -> None:
     patch.setattr(RepairPlanner, "compute_rank", place)
 
 
+def _last_copy_is_delayed(patch: Patch, hit: Hit) -> None:
+    def compute_delay_ns(self: RepairPlanner, chunk: int) -> int:
+        if self._config.delay and self.count_losses_left(chunk) == 1:
+            hit()
+        return self._config.delay
+
+    patch.setattr(RepairPlanner, "compute_delay_ns", compute_delay_ns)
+
+
 def _no_limit_of_bandwidth(patch: Patch, hit: Hit) -> None:
     stream = ReplicaReads._stream
 
@@ -394,6 +403,8 @@ MUTANTS: tuple[Mutant, ...] = (
        _others_dropped_for_a_returning_one, _CHUNKS),
     _m("OWN-87", "repair in the order of arrival", "GFS, sec. 4.3", ("PG12",), _first_come_first_served, _CHUNKS,
        "crash-heavy"),
+    _m("OWN-97", "a chunk with one copy left waits for the repair delay", "found here", ("PG12",), _last_copy_is_delayed,
+       "tests/regressions/last-copy-skips-the-delay.yaml", "none"),
     _m("OWN-88", "clones take what the network gives", "generic", ("PG12",), _no_limit_of_bandwidth, _CHUNKS),
     _m("OWN-89", "scrubbing takes a sector that cannot be read for a busy disk", "Bairavasundaram et al., 2007",
        ("PG13",), _unreadable_skipped, _CHUNKS, "disks"),
