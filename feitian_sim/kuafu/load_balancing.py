@@ -6,14 +6,21 @@ from collections.abc import Callable, Sequence
 from typing import Literal
 
 from feitian_sim.hardware import Machine
+from feitian_sim.kernel import Stream
 
 BalanceName = Literal["round-robin", "least-outstanding", "local-first"]
 
 
 class Balancer:
-    """Load balancing of one caller. ``machine_of(address)`` returns a server's machine."""
+    """Load balancing of one caller. ``machine_of(address)`` returns a server's machine.
 
-    def __init__(self, policy: BalanceName, machine: Machine, machine_of: Callable[[str], Machine]) -> None:
+    ``stream`` keys the caller's choice for retries, and is not advanced.
+    """
+
+    def __init__(
+        self, policy: BalanceName, machine: Machine, machine_of: Callable[[str], Machine], stream: Stream
+    ) -> None:
+        self._stream = stream
         self._policy = policy
         self._machine = machine
         self._machine_of = machine_of
@@ -31,7 +38,9 @@ class Balancer:
             nearest = min(self._distance(address) for address in candidates)
             candidates = [address for address in candidates if self._distance(address) == nearest]
         self._turn += 1
-        return candidates[self._turn % len(candidates)]
+        # Callers that have made equally many calls fail at the same server, and must not all retry at the same one.
+        offset = self._stream.child("retry-offset").integer(len(candidates)) if shunned else 0
+        return candidates[(self._turn + offset) % len(candidates)]
 
     def _distance(self, address: str) -> int:
         """Return the distance to a server: 0 on the same machine, 1 in the rack, 2 in the zone, 3 elsewhere."""

@@ -119,7 +119,7 @@ class ServiceCaller:
         self._resolver = resolver
         self._policy = (retry or _DEFAULT_RETRY()).build(stream)
         self._services: dict[str, ServiceAddresses] = {}
-        self.balancer = Balancer(balance, endpoint.machine, endpoint.machine_at)
+        self.balancer = Balancer(balance, endpoint.machine, endpoint.machine_at, stream)
         self._numbers = 0
         #: Number of repeated attempts.
         self.retries = 0

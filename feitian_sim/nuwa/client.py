@@ -4,10 +4,11 @@ Operations are asynchronous. Each ends once, with an :class:`~feitian_sim.nuwa.r
 turns one into an event for a SimPy process.
 
 The client keeps its session alive by pings to the server to which it is connected. If that server does not answer, the
-client attaches to another one, registers its watches there, and sends its unanswered operations again with the same
-numbers, so that nothing is executed twice. The client knows until when its session is certainly valid
-(``lease_until_ns``). Callbacks report when the session is *suspended* (the servers have been silent for a while) and
-when it is over.
+client attaches to the next one in its own order (:mod:`.server_order`). If the server has lost its leader, the client
+starts that order from the beginning, so an election parts the clients that earlier failures have gathered. It registers
+its watches at the new server, and sends its unanswered operations again with the same numbers, so that nothing is
+executed twice. The client knows until when its session is certainly valid (``lease_until_ns``). Callbacks report when
+the session is *suspended* (the connection is lost) and when it is over.
 """
 
 from __future__ import annotations
@@ -39,6 +40,7 @@ from feitian_sim.nuwa.messages import Attach, Close, Detach, Fired, Open, Ping, 
 from feitian_sim.nuwa.ordered_delivery import OrderedDelivery
 from feitian_sim.nuwa.permissions import CLIENT_NEEDS
 from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.server_order import ServerOrder
 from feitian_sim.nuwa.trace import delivered, sent
 from feitian_sim.nuwa.watches import Watch, WatchProgress, What
 from feitian_sim.zhongkui.verify import Reason
@@ -75,8 +77,8 @@ class NuwaClient:
     """A Nuwa client: one session with its operations and watches.
 
     ``configured()`` returns the servers in the machine's configuration. The client learns of other servers from the
-    connected server, and rereads the configuration after trying all known servers. ``first``: index of the server to try
-    first.
+    connected server, and rereads the configuration after trying all known servers. ``order``: the order in which it tries
+    them.
     """
 
     def __init__(
@@ -89,7 +91,7 @@ class NuwaClient:
         elision: HeartbeatElision,
         name: str,
         *,
-        first: int = 0,
+        order: ServerOrder,
         timeout_ns: int | None = None,
     ) -> None:
         self._sim = sim
@@ -104,12 +106,13 @@ class NuwaClient:
         self._addresses = dict(servers)
         self._config = config
         self._elision = elision
+        self._order = order
         self.name = name
         #: The session timeout.
         self.timeout_ns = timeout_ns or config.session
         self.ping_ns = self.timeout_ns // _PINGS
         #: Number of the server to which it is connected or tries to connect.
-        self.server = servers[first % len(servers)][0]
+        self.server = order.first
         self.session = 0
         self.is_connected = False
         self.is_over = False
@@ -129,6 +132,9 @@ class NuwaClient:
         self.on_connected: list[Callable[[], object]] = []
         # Servers given up in a row. The client pauses after each round of the cell.
         self._attempts = 0
+        # In this reconnection: the first server that had no leader, and whether the client has tried it a second time.
+        self._first_leaderless: int | None = None
+        self._has_gone_back = False
         self._sequence = 0
         self._answered = 0
         self._unanswered: dict[int, PendingOperation] = {}
@@ -321,8 +327,8 @@ class NuwaClient:
         self._ping = self._clock.timer(self._owner, next_ns, self._send_ping)
         self._arm_expiry()
 
-    def _server_lost(self, connection: int, _: CallError | None) -> None:
-        """Switch to the next server, because that of ``connection`` does not answer or does not know this client."""
+    def _server_lost(self, connection: int, _: CallError | None, *, is_leaderless: bool = False) -> None:
+        """Reconnect, because the server of ``connection`` is silent, does not know this client, or lost its leader."""
         if connection != self._connection or self.is_over or not self.session:
             return
         self._connection += 1
@@ -332,19 +338,25 @@ class NuwaClient:
             for callback in list(self.on_suspended):
                 callback()
         self._attempts += 1
-        self.server = self._next_server()
-        pause_ns = 0 if self._attempts % len(self.servers) else self._config.retry
-        self._owner.call_later(pause_ns, self._attach)
+        ends_round = self._attempts % len(self.servers) == 0
+        starts_over = ends_round or (is_leaderless and self._attempts == 1)
+        self.server = self._start_round() if starts_over else self._next_server()
+        self._owner.call_later(self._config.retry if ends_round else 0, self._attach)
 
     def _next_server(self) -> int:
-        """Return the id of the next server to try."""
+        """Return the id of the server that follows the current one in this client's order."""
+        rank = self._order.rank
+        later = [number for number, _ in self.servers if rank(number) > rank(self.server)]
+        return min(later, key=rank) if later else self._start_round()
+
+    def _start_round(self) -> int:
+        """Reread the configuration, and return the id of the first server in this client's order."""
+        # All known servers may have been replaced while the client was disconnected.
         last = self.servers[-1][0]
-        if self.server >= last:
-            # All known servers may have been replaced while the client was disconnected.
-            newer = tuple([server for server in self._configured() if server[0] > last])
-            self.servers += newer
-            self._addresses.update(newer)
-        return next((number for number, _ in self.servers if number > self.server), self.servers[0][0])
+        newer = tuple([server for server in self._configured() if server[0] > last])
+        self.servers += newer
+        self._addresses.update(newer)
+        return min([number for number, _ in self.servers], key=self._order.rank)
 
     def _learn_servers(self, reply: Reply) -> None:
         """Update the server list from a reply. The current server's address is kept even if it was removed."""
@@ -372,9 +384,15 @@ class NuwaClient:
         if answer.error == "session-expired":
             self._end_session("expired")
         elif not answer.ok:
+            if answer.error == "no-leader" and self._first_leaderless is None:
+                self._first_leaderless = self.server
             self._server_lost(connection, None)
         else:
             self._note_contact(sent_ns)
+            if self._go_back():
+                return
+            self._first_leaderless = None
+            self._has_gone_back = False
             # A server that accepts the session may still fail the operations: only their answer ends the round.
             if not self._unanswered and not self._parked:
                 self._attempts = 0
@@ -382,6 +400,20 @@ class NuwaClient:
             for operation in list(self._unanswered.values()):
                 if operation.connection != connection:
                     self._send(operation)
+
+    def _go_back(self) -> bool:
+        """Now that there is a leader, try the first server that had none once more. Return whether the client does so.
+
+        Otherwise all clients that search during an election would gather at the server that first knows its result.
+        """
+        earlier = self._first_leaderless
+        if self._has_gone_back or earlier is None or earlier == self.server or earlier not in self._addresses:
+            return False
+        self._has_gone_back = True
+        self._connection += 1
+        self.server = earlier
+        self._attach()
+        return True
 
     def _end_session(self, reason: str) -> None:
         if self.is_over:
@@ -501,6 +533,7 @@ class NuwaClient:
                 pause_ns = min(self._config.retry << operation.tries, self._config.backoff_max)
                 operation.tries += 1
                 operation.backoff = self._owner.timer(pause_ns, self._send_again, operation)
+            self._server_lost(connection, None, is_leaderless=True)
             return
         if answer.error == "detached" and not self.is_over:
             self._retry_elsewhere(operation, connection, None)

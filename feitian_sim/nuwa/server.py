@@ -5,7 +5,8 @@ connected to one server at a time, which notifies it of the changes that it watc
 reads, never from a state older than the client has seen (each read states that slot). The leader answers fresh reads,
 under its lease. Writes go through the client's server to the leader. They carry their number in the session, and so are
 executed once however often they arrive. Only the leader decides which sessions have expired. A server that has been
-replaced, or is receiving a snapshot, sends its clients to another one.
+replaced, or is receiving a snapshot, sends its clients to another one. So does a server that has lost its leader, at
+each client's next request.
 """
 
 from __future__ import annotations
@@ -59,6 +60,8 @@ class AttachedClient:
 
     session: int
     address: str
+    #: The server's epoch when the client connected.
+    epoch: int
     attach: int = 0
     events: int = 0
 
@@ -238,6 +241,14 @@ class NuwaServer:
         """Whether it is receiving a snapshot. As in ZooKeeper, it then serves no clients: its state is far behind."""
         return self.log is not None and self.log.replica.is_receiving_snapshot
 
+    @property
+    def _epoch(self) -> int:
+        return self.log.epoch if self.log is not None else 0
+
+    def _has_lost_leader(self, client: AttachedClient) -> bool:
+        """Return whether it has lost its leader since ``client`` connected. ZooKeeper then closes the connection."""
+        return self.log is None or self.log.leader is None or self.log.epoch != client.epoch
+
     def _members_changed(self) -> None:
         if self._has_left:
             # Its state is no longer updated: clients must connect to another server.
@@ -329,7 +340,7 @@ class NuwaServer:
     def attach(self, session: int, address: str, watches: tuple[tuple[Watch, int], ...], number: int = 0) -> None:
         """Connect a client to this server. Watches fire immediately for changes that the client has missed."""
         self.watches.forget(str(session))
-        self.attached[session] = AttachedClient(session, address, number)
+        self.attached[session] = AttachedClient(session, address, self._epoch, number)
         self.on_doubt(session)
         for watch, since_zxid in watches:
             if watch.what == "below":
@@ -432,7 +443,7 @@ class NuwaServer:
 
         def opened(answer: Answer) -> None:
             if answer.ok:
-                self.attached[answer.value] = AttachedClient(answer.value, sender)
+                self.attached[answer.value] = AttachedClient(answer.value, sender, self._epoch)
                 self.on_doubt(answer.value)
             self._reply(call, answer)
 
@@ -525,6 +536,8 @@ class NuwaServer:
             # This server was restarted or restored from a snapshot and does not know the client's watches. The client
             # could see a change of which it is never notified.
             self._reply(call, failed(self.state.zxid, "detached"))
+        elif self._has_lost_leader(self.attached[request.session]):
+            self._reply(call, failed(self.state.zxid, "no-leader"))
         elif request.seen_zxid > self.state.zxid:
             self._waiting.append((request.seen_zxid, call))
         else:

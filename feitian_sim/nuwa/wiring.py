@@ -24,6 +24,7 @@ from feitian_sim.nuwa.heartbeat_elision import HeartbeatElision
 from feitian_sim.nuwa.messages import Servers
 from feitian_sim.nuwa.operator import NuwaOperator
 from feitian_sim.nuwa.server import NUWA_PORT, NUWA_ROLE, NuwaServer
+from feitian_sim.nuwa.server_order import ServerOrder
 from feitian_sim.nuwa.state import NuwaState
 from feitian_sim.nuwa.trace import emit_bootstrapped
 from feitian_sim.paxos import Quorums
@@ -278,11 +279,13 @@ class NuwaCell:
         )
         addresses = [address for _, address in self.configured]
         near = endpoint.in_own_zone(addresses)
+        order_key = name
         if first is None:
             # During the run, a machine cannot know how many clients the others have created.
             turn = machine.index + self._clients_by_machine[machine.index] if self.started else number
             self._clients_by_machine[machine.index] += 1
             first = addresses.index(near[turn % len(near)])
+            order_key = f"{machine.name}/{turn}"
         elif (local := f"tcp://{machine.name}:{NUWA_PORT}") in addresses:
             first = addresses.index(local)
         elif addresses[first % len(addresses)] not in near:
@@ -295,7 +298,7 @@ class NuwaCell:
             self.config,
             self.elision,
             name,
-            first=first,
+            order=ServerOrder(self._sim, order_key, first=self.configured[first % len(addresses)][0]),
             timeout_ns=timeout_ns,
         )
         if is_metered:

@@ -340,3 +340,14 @@ def test_the_reply_table_forgets_what_can_no_longer_be_asked() -> None:
     service.call(ledger.endpoint.address, Echo(99), 5)
     service.harness.run(1)
     assert len(ledger.endpoint._replies) == 1
+
+
+def test_callers_that_failed_at_the_same_server_retry_at_different_ones() -> None:
+    harness = Harness()
+    endpoint = harness.process("r1/m0", 9000)
+    retried: set[str] = set()
+    for caller in range(30):
+        balancer = ServiceCaller(endpoint, None, harness.sim.stream("test", str(caller))).balancer
+        assert balancer.choose("abcd") == "b"
+        retried.add(balancer.choose("abcd", shunned=["b"]))
+    assert retried == {"a", "c", "d"}

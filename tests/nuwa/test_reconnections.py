@@ -202,3 +202,22 @@ def test_each_operation_ends_once_however_its_attempts_end(seed: int, monkeypatc
         end_a_call()
     harness.run(2)
     assert ends == dict.fromkeys(range(30), 1)
+
+
+@pytest.mark.parametrize("is_isolated", [False, True])
+def test_after_an_election_a_client_goes_back_once_to_the_server_that_had_no_leader(
+    is_isolated: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    harness = Harness()
+    client = harness.client()
+    held = hold_calls(monkeypatch, client, Attach)
+    client._notice_missing()
+    tried: list[int] = []
+    for error in ("no-leader", "", "no-leader", "") if is_isolated else ("no-leader", "", ""):
+        harness.run(0.01)
+        assert not client.is_connected
+        tried.append(client.server)
+        held[-1].reply(Reply(failed(0, error) if error else Answer(0), 0))
+    assert client.is_connected
+    assert tried[0] == tried[2] != tried[1]
+    assert client.server == tried[is_isolated]

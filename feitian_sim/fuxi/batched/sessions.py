@@ -9,6 +9,7 @@ from feitian_sim.authority.subsystem import ZHONGKUI
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.hardware import Machine
 from feitian_sim.nuwa.config import NuwaConfig
+from feitian_sim.nuwa.server_order import ServerOrder
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.coordination import NUWA, ROLE
@@ -20,6 +21,7 @@ class NuwaSessions:
     def __init__(self, context: CellContext, fuxi: FuxiConfig) -> None:
         nuwa = context.find(NuwaCell)
         config = NuwaConfig() if nuwa is None else nuwa.config
+        self._sim = context.sim
         self._network = context.datacenter.network
         self._servers = [context.datacenter.machine(name) for name in NUWA.roles[ROLE](config, context.layout)]
         self._attempt_ns = config.request_deadline + config.retry
@@ -41,9 +43,10 @@ class NuwaSessions:
         near = [server for server in servers if server.zone == machine.zone] or servers
         turn = machine.index + self._clients[machine.name]
         self._clients[machine.name] += 1
-        first = servers.index(near[turn % len(near)])
+        order = ServerOrder(self._sim, f"{machine.name}/{turn}", first=servers.index(near[turn % len(near)]))
         delay_ns = 0
-        for server in servers[first:] + servers[:first]:
+        for number in sorted(range(len(servers)), key=order.rank):
+            server = servers[number]
             if server.up and self._network.connected(machine, server):
                 break
             delay_ns += self._attempt_ns
