@@ -67,7 +67,7 @@ def check_command(
     jobs: int,
     profile: str | None,
     overrides: tuple[str, ...],
-    data: Path | None,
+    data: tuple[Path, ...],
     coverage: bool,
     no_shrink: bool,
     keep_going: bool,
@@ -86,15 +86,14 @@ def check_command(
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.shipped_scenarios import shipped_scenario
+    from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
     from feitian_sim.scenario import load
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     files = files or (shipped_scenario(_DEFAULT).path,)
-    generators = [
-        TrialGenerator(load(file, overrides, data=[data] if data else []), profile) for file in _scenarios(files)
-    ]
+    generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _scenarios(files)]
     for generator in generators:
-        for warning in generator.loaded.warnings:
+        for warning in (*generator.loaded.warnings, *warn_of_unused_axes(generator.loaded.scenario, "check", {})):
             click.echo(f"warning: {warning}", err=True)
     folder = None if no_shrink else output
     with interruptible():

@@ -18,7 +18,12 @@ from feitian_sim.cli.untrusted_input import print_message, reading_results
 @click.command("compare", short_help="Compare variants of a scenario under the same random draws.")
 @click.argument("paths", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
 @options.vary
-@click.option("--incidents", metavar="LIST", help="Replace the faults by any of disk,machine,rack,growth.")
+@click.option(
+    "--incidents",
+    multiple=True,
+    metavar="LIST",
+    help="Replace the faults by any of disk,machine,rack,growth. Repeatable.",
+)
 @click.option("--baseline", metavar="VARIANT", help="Variant that the others are compared with. Default: the first.")
 @click.option("--objective", metavar="METRIC", help="Choose the variant that is best in this metric.")
 @click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this metric. Repeatable.")
@@ -62,7 +67,7 @@ def compare_command(
         precision=share,
         of=of,
         max_runs=max_runs,
-        incidents=parse_incidents(given["incidents"] or ()),
+        incidents=parse_incidents(",".join(given["incidents"]) or ()),
     )
     return start(kind, paths[0], given)
 

@@ -57,7 +57,7 @@ def _draw(folder: Path) -> list[Path]:
 @dayu_command.command("plan", short_help="Show the batches of each rollout, without simulating.")
 @click.argument("file", type=click.Path(path_type=Path))
 @_of_scenario
-def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
+def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...], as_json: bool) -> None:
     """Show the batches in which each rollout of FILE would be executed, and its minimum duration.
 
     A rollout that Dayu would reject is shown with its line, as by `feitian lint`.
@@ -144,7 +144,7 @@ def _planned_document(rollout: PlannedRollout) -> dict[str, Any]:
 @_output
 @_of_run
 def apply_command(
-    file: Path, step: bool, answers: tuple[str, ...], overrides: tuple[str, ...], data: Path | None, output: Path,
+    file: Path, step: bool, answers: tuple[str, ...], overrides: tuple[str, ...], data: tuple[Path, ...], output: Path,
     as_json: bool, quiet: bool, no_figures: bool,
 ) -> ExitCode:  # fmt: skip
     """Run FILE with its rollouts, and show their batches, gates and outcome beside the summary.
@@ -169,7 +169,7 @@ def apply_command(
 @click.argument("file", type=click.Path(path_type=Path), metavar="FILE|DIR")
 @_of_scenario
 @_output
-def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool) -> None:
+def status_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...], output: Path, as_json: bool) -> None:
     """Show the stored state of FILE's rollout, or of DIR: rollouts, operator answers, and the pending gate."""
     from feitian_sim.experiments.rollouts.rollout import Source, load_rollout
 
@@ -187,7 +187,13 @@ def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, ou
 @_output
 @_of_run
 def rollback_command(
-    file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool, quiet: bool, no_figures: bool
+    file: Path,
+    overrides: tuple[str, ...],
+    data: tuple[Path, ...],
+    output: Path,
+    as_json: bool,
+    quiet: bool,
+    no_figures: bool,
 ) -> ExitCode:
     """Roll back the rollout of FILE from the approval gate where it is waiting.
 
@@ -208,7 +214,7 @@ def rollback_command(
 @_output
 @_of_run
 def serve_command(
-    file: Path, port: int, no_open: bool, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool,
+    file: Path, port: int, no_open: bool, overrides: tuple[str, ...], data: tuple[Path, ...], output: Path, as_json: bool,
     quiet: bool, no_figures: bool,
 ) -> None:  # fmt: skip
     """Serve a web page with buttons to decide the pending approval gate of FILE's rollout, until Ctrl-C.

@@ -16,12 +16,12 @@ from feitian_sim.cli.output import print_json, print_table
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), help="Results folder.")
 @options.data
 @options.as_json
-def doctor_command(output: Path, data: Path | None, as_json: bool) -> ExitCode:
+def doctor_command(output: Path, data: tuple[Path, ...], as_json: bool) -> ExitCode:
     """Check versions, folders, disk space, numba's cache, published traces and fonts."""
     from feitian_sim.experiments.doctor import examine
     from feitian_sim.scenario.load import data_dirs
 
-    checks = examine(output, data_dirs([data] if data else []))
+    checks = examine(output, data_dirs(data))
     healthy = all(check.ok or not check.required for check in checks)
     if as_json:
         print_json({"schema_version": 1, "ok": healthy, "checks": [asdict(check) for check in checks]})

@@ -17,22 +17,27 @@ from feitian_sim.cli.output import counted, print_json, print_table, quantity
 @options.overrides
 @options.data
 @options.as_json
-def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
+def estimate_command(
+    file: Path, runs: int | None, overrides: tuple[str, ...], data: tuple[Path, ...], as_json: bool
+) -> None:
     """Estimate roughly how much CPU time and memory running FILE takes.
 
     A pilot run simulates the start of the scenario for about ten seconds. The rest is extrapolated from its rate and the
     number of repairs, so the estimate can be far off if the load changes later. A short run is measured as a whole.
     """
     from feitian_sim.experiments.estimate.estimate import estimate
+    from feitian_sim.experiments.studies.axis_checks import check_overlaps
     from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
-    loaded = load(file, overrides, runs=runs, data=(data,) if data is not None else ())
+    loaded = load(file, overrides, runs=runs, data=data)
     found = estimate(loaded)
     if as_json:
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return
-    points = len(points_of(axes_of(loaded, {}))) if loaded.scenario.has_axes else 1
+    axes = axes_of(loaded, {}) if loaded.scenario.has_axes else {}
+    check_overlaps(loaded.scenario, axes)
+    points = len(points_of(axes))
     all_points = f"{counted(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
     print_table(
         ("what", "rough estimate"),

@@ -22,7 +22,7 @@ _TRUST_HELP = "Execute the Python code that the scenario names, to check its cla
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
 @options.combined(options.overrides, options.data, options.as_json)
 @options.trust(_TRUST_HELP)
-def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: Path | None, as_json: bool) -> ExitCode:
+def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tuple[Path, ...], as_json: bool) -> ExitCode:
     """Show every mistake in each FILE, as file:line:column: message.
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
@@ -35,7 +35,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: Path
     problems: list[tuple[str, Problem]] = []
     for file in files:
         try:
-            loaded = load(file, overrides, data=[data] if data else [])
+            loaded = load(file, overrides, data=data)
             problems += [("error", problem) for problem in memory_problems(loaded.scenario, str(file))]
             problems += [("warning", problem) for problem in loaded.warnings]
             problems += [("note", problem) for problem in loaded.unchecked]
@@ -77,7 +77,7 @@ def _row(level: str, problem: Problem) -> dict[str, object]:
 @options.as_json
 @options.trust(_TRUST_HELP)
 def show_command(
-    file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], data: Path | None, only_hash: bool,
+    file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], data: tuple[Path, ...], only_hash: bool,
     as_json: bool,
 ) -> None:  # fmt: skip
     """Print FILE as it would be run, with defaults, extended files and settings filled in.
@@ -86,7 +86,7 @@ def show_command(
     """
     from feitian_sim.scenario import load
 
-    loaded = load(file, overrides, seed, runs, [data] if data else [])
+    loaded = load(file, overrides, seed, runs, data)
     for problem in loaded.unchecked:
         click.echo(f"{problem.position}: note: {problem.message}", err=True)
     if only_hash:

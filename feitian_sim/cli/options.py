@@ -57,7 +57,13 @@ directories = click.argument("directories", nargs=-1, required=True, type=click.
 as_json = click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 quiet = click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 no_figures = click.option("--no-figures", is_flag=True, help="Draw no figures and write no report.html.")
-data = click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
+data = click.option(
+    "--data",
+    multiple=True,
+    type=click.Path(path_type=Path),
+    metavar="DIR",
+    help="Folder with published traces. Repeatable.",
+)
 seed = click.option("--seed", type=click.IntRange(0, 2**63 - 1), help="Random seed, instead of the file's.")
 runs = click.option("--runs", type=click.IntRange(1, 100_000), help="Runs of each variant, instead of the file's.")
 overrides = click.option(

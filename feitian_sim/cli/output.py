@@ -58,7 +58,6 @@ def print_table(
     """
     from rich import box
     from rich.console import Console
-    from rich.markup import escape
     from rich.table import Table
 
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
@@ -66,10 +65,10 @@ def print_table(
         justify: Literal["right", "left"] = "right" if number in right else "left"
         table.add_column(column, justify=justify, no_wrap=not fold, overflow="fold" if fold else "ellipsis")
     for row in rows:
-        table.add_row(*map(escape, row))
+        table.add_row(*row)
     # A pipe has no width: lines that a script will read are never folded.
     width = None if sys.stdout.isatty() else 100_000
-    console = Console(highlight=False, width=width, color_system=None, file=io.StringIO())
+    console = Console(highlight=False, markup=False, emoji=False, width=width, color_system=None, file=io.StringIO())
     console.print(table)
     assert isinstance(console.file, io.StringIO)
     for line in console.file.getvalue().splitlines():

@@ -35,11 +35,11 @@ def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, b
     return start(Run(events="lines" if event_lines else "checkpoints" if events else ""), file, given)
 
 
-def _dropping(file: Path, overrides: tuple[str, ...], data: Path | None) -> list[str]:
+def _dropping(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...]) -> list[str]:
     """Return the overrides for ``--keep-going``, which make job and failure traces skip unparsable rows."""
     from feitian_sim.scenario import load
 
-    scenario = load(file, overrides=overrides, data=[data] if data is not None else []).scenario
+    scenario = load(file, overrides=overrides, data=data).scenario
     loads = [f"load[{at}]" for at, workload in enumerate(scenario.load) if hasattr(workload, "on_bad_row")]
     faults = [
         f"faults[{at}].trace" for at, fault in enumerate(scenario.faults) if getattr(fault, "trace", None) is not None

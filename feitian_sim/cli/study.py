@@ -32,11 +32,28 @@ def request_of(params: StudyKind, file: Path, given: dict[str, Any]) -> StudyReq
     from feitian_sim.experiments.studies.request import StudyRequest
     from feitian_sim.scenario.source.overrides import split_axes
 
-    overrides, axes = (
-        split_axes((*given["overrides"], *given["varied"])) if "varied" in given else (given["overrides"], {})
+    overrides = given["overrides"]
+    axes: dict[str, tuple[str, ...]] = {}
+    if "varied" in given:
+        overrides, axes = split_axes((*overrides, *_join_values(given["varied"])))
+    return StudyRequest(
+        params=params,
+        scenario=file,
+        overrides=overrides,
+        axes=axes,
+        seed=given["seed"],
+        runs=given.get("runs"),
+        data=given["data"],
     )
-    data, seed, runs = (given["data"],) if given["data"] else (), given["seed"], given.get("runs")
-    return StudyRequest(params=params, scenario=file, overrides=overrides, axes=axes, seed=seed, runs=runs, data=data)
+
+
+def _join_values(varied: tuple[str, ...]) -> list[str]:
+    """Return one ``key=a,b`` for all ``--vary`` options of each key."""
+    joined: dict[str, str] = {}
+    for option in varied:
+        key, _, values = map(str.strip, option.partition("="))
+        joined[key] = f"{joined[key]},{values}" if key in joined else option
+    return list(joined.values())
 
 
 def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:

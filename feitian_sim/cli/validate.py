@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 @options.as_json
 @options.data
 @options.quiet
-def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: Path | None, quiet: bool) -> ExitCode:
+def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: tuple[Path, ...], quiet: bool) -> ExitCode:
     """Compare simulated results with published ones, for shipped validations (all by default) or scenario files.
 
     The shipped validations are installed with the package. NAME is one of those that `feitian list scenarios` shows as
@@ -51,7 +51,7 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
                 click.echo(f"{path.stem} ...", err=True)
             warnings: list[str] = []
             with shown_progress(quiet) as listener:
-                rows += validate(path, quick=quick, data=(data,) if data else (), listener=listener, warn=warnings.append)
+                rows += validate(path, quick=quick, data=data, listener=listener, warn=warnings.append)
             for warning in dict.fromkeys(warnings):
                 click.echo(f"warning: {path.stem}: {warning}", err=True)
     counts = count_verdicts((row.class_, row.verdict) for row in rows)

@@ -10,6 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
@@ -100,7 +101,7 @@ class UpgradeCommand(StrictModel):
     at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         description="When the operator issues the command, in time units; no default."
     )
-    versions: dict[str, Version] = Field(
+    versions: Annotated[dict[str, Version], OneValue] = Field(
         min_length=1, description="The modules, each with its new version.", examples=[{"pangu": "1.1"}]
     )
 

@@ -37,12 +37,12 @@ def import_kind(name: str) -> type[StudyKind]:
 
 
 def kind_of(folder: Path) -> type[StudyKind]:
-    """Return the kind of the study in a results folder, also one of version 0.1.0. Raises EnvironmentFailure."""
+    """Return the kind of the study in a results folder. Raises EnvironmentFailure."""
     if not (folder / PLAN).is_file():
         specific = (kind for kind in map(import_kind, KINDS) if kind.document_file != Run.document_file)
         return next((kind for kind in specific if (folder / kind.document_file).is_file()), Run)
     plan = read_plan(folder)
-    name = "find" if "find" in plan else plan["kind"]
+    name = plan["kind"]
     if name not in KINDS:
         raise EnvironmentFailure(f"{folder / PLAN} has the unknown kind {plan['kind']!r}; the kinds: {', '.join(KINDS)}")
     return import_kind(name)
@@ -51,17 +51,7 @@ def kind_of(folder: Path) -> type[StudyKind]:
 def read_request(folder: Path, *, use_original: bool) -> StudyRequest:
     """Return the request of the study in ``folder``; see :func:`.studies.request.stored_request`."""
     plan, kind = read_plan(folder), kind_of(folder)
-    if "params" not in plan:
-        plan = _upgrade(plan, kind)
     return stored_request(folder, plan, kind.model_validate(plan["params"]), use_original=use_original)
-
-
-def _upgrade(plan: dict[str, Any], kind: type[StudyKind]) -> dict[str, Any]:
-    """Convert a plan of version 0.1.0, which had the parameters of all kinds side by side."""
-    plan = plan | plan.get("request", {}) | ({"axes": {}, "listed_points": []} if kind.name == "find" else {})
-    baseline = ", ".join(plan["points"][plan["baseline"]]["axes"].values()) if plan["baseline"] else None
-    flat = plan | {"baseline": baseline, "range": plan.get("find")}
-    return plan | {"params": {name: flat[name] for name in kind.model_fields if name in flat}}
 
 
 @isolated()

@@ -23,6 +23,7 @@ from feitian_sim.kernel import (
     written,
 )
 from feitian_sim.kernel.config_types import Names
+from feitian_sim.kernel.merge import OneValue
 
 if TYPE_CHECKING:
     from feitian_sim.faults.cluster_names import Places
@@ -42,7 +43,7 @@ def _read_amount(value: Any) -> Any:
     return value
 
 
-class When(StrictModel):
+class When(StrictModel, OneValue):
     """A trigger that waits for a fact or a message. What occurs while its fault is pending or active is not counted."""
 
     fact: str | None = Field(default=None, description="Wait for a fact of this kind: rds.standby_left.")
@@ -98,7 +99,7 @@ class When(StrictModel):
         return not rest and (self.times is None or repeats < self.times)
 
 
-class Target(StrictModel):
+class Target(StrictModel, OneValue):
     """Selects parts of the cluster: all given conditions must hold, and ``mode`` picks among the matches."""
 
     role: str | None = Field(

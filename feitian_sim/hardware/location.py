@@ -11,6 +11,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import StrictModel
 from feitian_sim.kernel.config_types import Names
+from feitian_sim.kernel.merge import OneValue
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 CLIENT_RACK = "clients"
 
 
-class Location(StrictModel):
+class Location(StrictModel, OneValue):
     """The machines for which all given conditions hold. Each takes a name, a pattern with ``*``, or a list of them."""
 
     zone: Names | None = Field(default=None, description="In these zones: z1. Default: any.")

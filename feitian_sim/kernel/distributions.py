@@ -19,6 +19,7 @@ from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, Plai
 
 from feitian_sim.kernel import portable_math
 from feitian_sim.kernel.config_types import Duration, Frequency, Size, StrictModel
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.random_streams import Stream
 from feitian_sim.kernel.units import SECOND
@@ -32,7 +33,7 @@ _NEARLY_ALL = 0.999
 _MIN_SHAPE, _MAX_SIGMA = 0.1, 10
 
 
-class Distribution(StrictModel):
+class Distribution(StrictModel, OneValue):
     """Base class of distributions over a non-negative quantity (nanoseconds, bytes)."""
 
     def quantile(self, uniform: float) -> float:

@@ -3,6 +3,7 @@
 A layer is a file that extends another, the keys beside a preset, an override, or a value of a sweep's axis.
 
 - Mappings merge key by key. Lists, scalars and null replace the value below.
+- A mapping whose type is one value, such as a target, a mix or a distribution, replaces the value below.
 - Another ``kind`` or ``preset`` replaces the mapping, since each has its own options.
 - A name is short for a mapping: repeating it keeps its options, and a mapping over it adds options.
 - A mapping with ``_replace: true`` replaces the value below.
@@ -19,6 +20,13 @@ PRESET = "preset"
 REPLACE = "_replace"
 
 
+class OneValue:
+    """Marks a type whose keys only have a meaning together, so that a layer replaces it whole.
+
+    A model inherits from this class. A plain mapping is written ``Annotated[Mapping[str, float], OneValue]``.
+    """
+
+
 class MergeSchema:
     """What :func:`merge` needs to know about the type of a value. This base class describes untyped data."""
 
@@ -33,6 +41,10 @@ class MergeSchema:
     @property
     def is_layer(self) -> bool:
         """Whether the value is itself a layer, to be applied later. It is kept as written, and replaces the one below."""
+        return False
+
+    def is_one_value(self, value: Any) -> bool:
+        """Return whether the type of ``value`` is marked as :class:`OneValue`."""
         return False
 
     def expand(self, value: Any) -> dict[str, Any]:
@@ -55,6 +67,11 @@ def merge(base: Any, layer: Any, schema: MergeSchema = _UNTYPED) -> Any:
     """Return the plain data ``base`` with ``layer`` applied. Neither is modified; the result may share their parts."""
     if schema.is_layer:
         return layer
+    return merge_keys(None if schema.is_one_value(base) else base, layer, schema)
+
+
+def merge_keys(base: Any, layer: Any, schema: MergeSchema) -> Any:
+    """Like :func:`merge`, but keep the other keys of ``base`` even if it is one value, as a dotted path into it does."""
     if not isinstance(layer, dict):
         if not isinstance(base, dict):
             return layer

@@ -7,7 +7,21 @@ from typing import Any
 
 from pydantic import Field
 
-from feitian_sim.kernel.merge import PRESET, merge
+from feitian_sim.kernel.merge import PRESET, MergeSchema, merge
+
+
+class _ValueSchema(MergeSchema):
+    """A key of a section with presets. Every mapping among them is one value."""
+
+    def is_one_value(self, value: Any) -> bool:
+        return True
+
+
+class _SectionSchema(MergeSchema):
+    """A section with presets."""
+
+    def enter(self, key: str | int) -> MergeSchema:
+        return _ValueSchema()
 
 
 def declare_preset() -> Any:
@@ -31,4 +45,4 @@ def expand_preset(keys: Any, presets: Mapping[str, Any]) -> Any:
         return keys
     preset = presets[name]
     values = preset if isinstance(preset, Mapping) else preset.model_dump(mode="json")
-    return merge({**values, PRESET: name}, keys) | {PRESET: None}
+    return merge({**values, PRESET: name}, keys, _SectionSchema()) | {PRESET: None}

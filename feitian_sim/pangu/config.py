@@ -25,6 +25,7 @@ from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, Stream, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import Cost, IfDefault, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.dispatch import compute_periodic_wait_ns
@@ -102,7 +103,7 @@ class HeartbeatConfig(StrictModel):
         return max(every_ns, (timeout_ns - 10 * every_ns) // 2)
 
 
-class SpreadConfig(StrictModel):
+class SpreadConfig(StrictModel, OneValue):
     """The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level."""
 
     zone: int | None = Field(

@@ -14,9 +14,6 @@ from feitian_sim.kernel.columns import blocks, peek
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.report.series import Floats, held, window_of
 
-#: By purpose, the facts of finished copies.
-_FINISHED = {"repair": ("pangu.repair",), "move": ("pangu.move", "pangu.move_batch")}
-
 
 def _sample_times_s(run: Tables, windows: Floats) -> Floats:
     """Return the times of a run's samples, with both ends of ``windows``; ``windows`` if it has no samples."""
@@ -45,9 +42,7 @@ def copy_rate(run: Tables, purpose: str, windows: Floats) -> Floats:
     times_s = _sample_times_s(run, windows)
     if samples := rows(run.columns("hardware.transferred"), purpose=purpose):
         return _differentiate(times_s, held(samples["time_s"], samples["bytes"], times_s + 1e-6), windows)
-    # Results of version 0.1.0 have only the finished copies.
-    finished = (_sum_finished(run.columns(kind), times_s) for kind in _FINISHED.get(purpose, ()))
-    return _differentiate(times_s, sum(finished, np.zeros(len(times_s))), windows)
+    return _differentiate(times_s, np.zeros(len(times_s)), windows)
 
 
 def _sum_finished(facts: Mapping[str, Column], times_s: Floats) -> Floats:

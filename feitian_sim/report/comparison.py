@@ -69,8 +69,6 @@ class Compared(Variants):
         except (OSError, ValueError) as error:
             raise EnvironmentFailure(f"{self.folder} is not the folder of a comparison: {error}") from None
         assert isinstance(document, dict)
-        if "goals" not in document or any("better_means" not in row for row in document["metrics"]):
-            raise EnvironmentFailure(f"{self.folder} was written by an older version: run the comparison again")
         return document
 
     @cached_property

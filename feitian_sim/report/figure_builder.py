@@ -21,11 +21,13 @@ import matplotlib
 import numpy as np
 from matplotlib.artist import Artist
 from matplotlib.axes import Axes
+from matplotlib.axis import Axis
 from matplotlib.figure import Figure
 from matplotlib.font_manager import FontProperties
 from matplotlib.lines import Line2D
+from matplotlib.text import Text
 from matplotlib.textpath import text_to_path
-from matplotlib.ticker import FixedLocator, FuncFormatter, LogLocator, MaxNLocator, NullFormatter
+from matplotlib.ticker import FixedLocator, FuncFormatter, LogFormatterSciNotation, LogLocator, MaxNLocator, NullFormatter
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel import ScenarioError
@@ -72,6 +74,29 @@ class Omitted:
     """Placeholder for a figure that has no data, with the reason."""
 
     reason: str
+
+
+class _PowerFormatter(LogFormatterSciNotation):
+    """The default ticks of a logarithmic axis. They are the only text of a figure that is a formula."""
+
+    def format_ticks(self, values: list[float]) -> list[str]:
+        if isinstance(axis := self.axis, Axis):
+            get_ticks = axis.get_major_ticks if axis.get_major_formatter() is self else axis.get_minor_ticks
+            for tick in get_ticks(len(values)):
+                tick.label1.set_parse_math(True)
+                tick.label2.set_parse_math(True)
+        return super().format_ticks(values)
+
+
+def _keep_labels_literal(axes: Axes) -> None:
+    """Show all text as it is written, also in axes that the caller has created in another style."""
+    for text in axes.findobj(Text):
+        text.set_parse_math(False)
+    for axis in (axes.xaxis, axes.yaxis):
+        if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
+            axis.set_major_formatter(_PowerFormatter())
+        if isinstance(axis.get_minor_formatter(), LogFormatterSciNotation):
+            axis.set_minor_formatter(_PowerFormatter())
 
 
 class Drawing(Figure):
@@ -375,6 +400,8 @@ class FigureBuilder:
                 if not any(curve.get_label() in self._marks for curve in panel.curves):
                     panel.make_single_curve_solid()
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
+            for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
+                _keep_labels_literal(axes)
             marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0
             for panel in self.panels if drawing.host else ():
                 panel.entries = (panel.entries if len(panel.entries) >= panel.min_named else {}) | self._marks

@@ -14,7 +14,6 @@ import numpy as np
 from feitian_sim.experiments.replay.why import chosen
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
@@ -51,12 +50,6 @@ class StoredRun:
     def __init__(self, directory: str | Path, number: int = 0) -> None:
         self.results = Results(directory)
         self.number = number
-        manifest = self.results.manifest
-        if manifest.get("schema_version") != SCHEMA_VERSION:
-            raise EnvironmentFailure(
-                f"{self.results.directory} has results of format {manifest.get('schema_version', 'unknown')}, and this "
-                f"version reads format {SCHEMA_VERSION}: {_AGAIN}"
-            )
         self.made = chosen(self.results, number)
         self._check_files()
         try:

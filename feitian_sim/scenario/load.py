@@ -54,7 +54,6 @@ from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
-from feitian_sim.scenario.upgrade import upgrade
 from feitian_sim.trust import Trust, trust_level
 
 #: Keys that are often set on the command line. The names of results show them.
@@ -198,23 +197,19 @@ def load(
     subsystems: Iterable[Subsystem] = SUBSYSTEMS,
     *,
     lint: bool = True,
-    stored: bool = False,
 ) -> Loaded:
     """Read, merge and check a scenario file.
 
     ``overrides`` are ``key=value`` settings, and ``data`` lists additional trace folders. ``subsystems`` defines the
     scenario's keys, roles, metrics and workload kinds, and is used to build its platform. Raises ScenarioProblems (a
     ScenarioError) with all problems found. Without ``lint``, rules across sections are not checked, such as whether
-    the dataset fits the cluster; the result is then only a description, and must not be run. A ``stored`` scenario,
-    that of a results folder, may use former names.
+    the dataset fits the cluster; the result is then only a description, and must not be run.
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
     origin, model = origin_of(path), scenario_model(tuple(subsystems))
     file, in_memory = (Path(DICT_NAME), origin) if isinstance(origin, InMemory) else (origin, None)
     source, problems = read_extended(origin, str(path))
-    if stored:
-        upgrade(source.data, model)
     expansion = expand_fragments(source, tuple(overrides), model)
     own = _own(source)
     problems = _with_options(source, model, problems, expansion.overrides, seed, runs)

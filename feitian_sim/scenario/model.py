@@ -20,6 +20,7 @@ from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Duration, StrictModel
 from feitian_sim.kernel.deferred import Deferred, placeholder
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
@@ -69,7 +70,7 @@ _FragmentName = Annotated[str, Field(pattern=r"^\w(.*\S)?$")]
 class ExpectedFailure(StrictModel):
     """Variants of a sweep that are meant to fail the expectations on one metric."""
 
-    variant: dict[str, Any] = Field(
+    variant: Annotated[dict[str, Any], OneValue] = Field(
         min_length=1,
         description="A value for some axes of the sweep; the other axes may have any value.",
         examples=[{"dayu.strategy.canary_duration": "10s"}],

@@ -223,6 +223,10 @@ def fields_of(made: type[Any]) -> tuple[str, ...]:
     return tuple(info.name for info in fields(made) if info.init) if is_dataclass(made) else ()
 
 
+class PluginFailure(ScenarioProblems):
+    """An unexpected exception that a plug-in has caused. No study may take it for a property of the scenario."""
+
+
 def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
     """Convert ``error`` to a scenario problem if its traceback includes a user's file; else return None.
 
@@ -234,9 +238,10 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
     for frame in _frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
         if frame.filename in files:
             remedy = f"; mend the file, or leave {files[frame.filename].reference} out"
-            return _rejected(
-                Position(frame.filename, frame.lineno or 1, 1), f"{_format(error)} (in {frame.name}){remedy}"
-            )
+            position = Position(frame.filename, frame.lineno or 1, 1)
+            problem = Problem(position, f"{_format(error)} (in {frame.name}){remedy}")
+            # A plug-in raises an error of the simulator on purpose, for example when a cluster is too small for it.
+            return ScenarioProblems([problem]) if isinstance(error, FeitianError) else PluginFailure([problem])
     return None
 
 
@@ -260,11 +265,11 @@ def blame_result(error: BaseException, classes: tuple[OwnClass, ...]) -> Scenari
         position = Position(*classes[0].place, 1)
         suspect = " or ".join(dict.fromkeys(own.reference for own in classes))
     frame = next(_frames(error))
-    return _rejected(
-        position,
+    message = (
         f"{_format(error)} (in {Path(frame.filename).name}:{frame.lineno} of the simulator): check what {suspect} takes, "
-        "returns and changes. --debug shows the traceback; please report it if the run also fails without plug-ins",
+        "returns and changes. --debug shows the traceback; please report it if the run also fails without plug-ins"
     )
+    return PluginFailure([Problem(position, message)])
 
 
 @contextmanager

@@ -17,6 +17,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.config_types import Ratio, StrictModel
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.recordings import UNITS, read_recording, read_samples
@@ -36,7 +37,7 @@ CLASSES: Mapping[ValidationClass, str] = MappingProxyType(
 _CLASS_CHOICES = "; ".join(f"{name}: {meaning}" for name, meaning in CLASSES.items())
 
 
-class Tolerance(StrictModel):
+class Tolerance(StrictModel, OneValue):
     """The allowed difference between the simulated and published values. Exactly one field must be set."""
 
     relative: Ratio | None = Field(default=None, description="Share of the published value.", examples=["10%"])
@@ -237,12 +238,12 @@ class Published(StrictModel):
         description="The published value with the unit of the metric; 0 for a table's largest difference.",
         examples=["23.2m", "440MB/s", "0"],
     )
-    given: dict[str, Any] = Field(
+    given: Annotated[dict[str, Any], OneValue] = Field(
         default_factory=dict,
         description="Overrides of the scenario for this number: {load[0].clients: 16}.",
         examples=[{"load[0].clients": 16}],
     )
-    more_than: dict[str, Any] | None = Field(
+    more_than: Annotated[dict[str, Any], OneValue] | None = Field(
         default=None,
         description="The number is how much higher the metric is than with these overrides, run by run; {}: "
         "than in the scenario as it is. Then published is a difference in the unit of the metric, or a share: 15.7%.",

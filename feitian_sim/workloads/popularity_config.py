@@ -7,15 +7,16 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Field
 
 from feitian_sim.kernel import StrictModel
+from feitian_sim.kernel.merge import OneValue
 
 
-class UniformPopularity(StrictModel):
+class UniformPopularity(StrictModel, OneValue):
     """Uniform popularity: every file is equally likely."""
 
     kind: Literal["uniform"]
 
 
-class ZipfPopularity(StrictModel):
+class ZipfPopularity(StrictModel, OneValue):
     """Zipf popularity: the n-th file is requested in proportion to 1 / n^exponent."""
 
     kind: Literal["zipf"]

@@ -19,7 +19,8 @@ from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.load import Loaded, settings_written
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.resolved import resolved_data, resolved_overrides
-from feitian_sim.scenario.source.overrides import split_axes
+from feitian_sim.scenario.source.layers import KeySchema
+from feitian_sim.scenario.source.overrides import key_path, split_axes
 from feitian_sim.scenario.source.parse import parse
 
 CASE = """
@@ -63,7 +64,7 @@ def nest(settings: dict[str, Any]) -> dict[str, Any]:
 
 def flatten(fragment: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
     for key, value in fragment.items():
-        if isinstance(value, dict) and value:
+        if isinstance(value, dict) and value and not KeySchema(Scenario, key_path(prefix + key)).is_one_value(value):
             yield from flatten(value, f"{prefix}{key}.")
         else:
             yield prefix + key, value

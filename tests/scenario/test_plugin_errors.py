@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import pytest
 
 import feitian_sim
+from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
@@ -188,6 +189,23 @@ def test_a_command_prints_the_place(command: str, kind: str, tmp_path: Path, mon
     monkeypatch.chdir(tmp_path)
     checked = KINDS[kind].sections | ({"check": {}} if command.startswith("check") else {})
     assert invoke([*command.split(), str(write(tmp_path, KINDS[kind]._replace(sections=checked)))]) != 0
+    assert PLACE in "".join("".join(capfd.readouterr()).split())
+
+
+@pytest.mark.slow
+def test_an_exception_in_a_probe_fails_the_study(tmp_path: Path, monkeypatch, capfd) -> None:
+    monkeypatch.chdir(tmp_path)
+    sections = reads(heartbeat={"detector": MINE, "elide": False})
+    file = write(tmp_path, KINDS["pangu.heartbeat.detector"]._replace(sections=sections))
+    plugin = tmp_path / "mine.py"
+    # The plug-in works with the scenario as it is written, and fails once the study has changed a setting.
+    condition = "if Path('results').exists() and any(Path('results').glob('.*/runs/changed')): raise"
+    text = plugin.read_text().replace("import ScenarioError", "import ScenarioError; from pathlib import Path")
+    plugin.write_text(text.replace("raise", condition) + "        return super().heartbeat(*arguments, **options)\n")
+    options = (
+        "--set duration=4s --metric pangu.read_latency_s.mean --key load[0].clients --max-runs 6 --runs 2 --no-figures"
+    )
+    assert invoke(["sensitivity", str(file), *options.split()]) == ExitCode.SOME_FAILED
     assert PLACE in "".join("".join(capfd.readouterr()).split())
 
 

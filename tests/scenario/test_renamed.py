@@ -11,7 +11,6 @@ import pytest
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.figures import METRICS as DURABILITY_METRICS
-from feitian_sim.experiments.results.stored_scenario import load_stored
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.lint import ScenarioProblems
@@ -63,7 +62,7 @@ def test_every_name_of_the_last_release_exists_or_has_a_replacement() -> None:
 
 
 @pytest.mark.parametrize("key", REMOVED)
-def test_a_removed_key_is_an_error_with_its_remedy_except_in_a_stored_scenario(key: str, tmp_path: Path) -> None:
+def test_a_removed_key_is_an_error_with_its_remedy(key: str) -> None:
     data: Any = 1
     for part in reversed(key.split(".")):
         data = {part: data}
@@ -78,10 +77,6 @@ def test_a_removed_key_is_an_error_with_its_remedy_except_in_a_stored_scenario(k
         load_text(BASE + f"sweep: {{{key}: [1, 2]}}")
     with pytest.raises(ScenarioError, match=f"{remedy}$"):
         meanings(key)
-    file = tmp_path / "scenario.resolved.yaml"
-    file.write_text(text, encoding="utf-8")
-    (stored,) = load_stored(file, [()], None, (), ())
-    assert stored.scenario.name == "old"
 
 
 @pytest.mark.parametrize(
@@ -141,29 +136,6 @@ def test_an_option_with_an_old_name_gets_an_error(
 def test_a_key_that_two_sections_renamed_differently_gets_the_name_of_its_section() -> None:
     with pytest.raises(ScenarioProblems, match="renamed to 'deadline'"):
         load_text(BASE + "fuxi: {}\nots: {client: {timeout: 1s}}\n")
-
-
-def test_a_stored_scenario_with_old_names_loads_as_with_the_new_ones(tmp_path: Path) -> None:
-    def written(read: str, correlated: str, attempts: str, peak: str) -> str:
-        step = {"client": 0, "at": "1s", "op": read, "key": "f0"}
-        target = {"rack": "r0", "mode": "one"}
-        sections = {
-            "pangu": {"placement": {"kind": "crush", attempts: 9}},
-            "fuxi": {"jobs": {"shuffle": {attempts: 3}}},
-            "load": [{"kind": "nuwa-history", "ratios": {read: 1}, "script": [step]}],
-            "faults": [{"kind": "disk-fail", "rate": "1/year", correlated: True, "target": target}],
-            "expect": [f"{peak} == 0"],
-        }
-        return BASE.removesuffix("pangu: {}\n") + "".join(
-            f"{key}: {json.dumps(value)}\n" for key, value in sections.items()
-        )
-
-    old = written("fresh", "together", "tries", "pangu.chunks_unavailable_max")
-    new = written("linearizable_read", "correlated", "attempts", "pangu.chunks_unavailable_max_count")
-    file = tmp_path / "scenario.resolved.yaml"
-    file.write_text(old, encoding="utf-8")
-    (stored,) = load_stored(file, [()], None, (), ())
-    assert stored.scenario == load_text(new).scenario
 
 
 def test_a_kind_that_is_written_as_a_key_is_explained() -> None:

@@ -27,8 +27,6 @@ from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.platform.requests import is_load_withheld, requests_of
 from feitian_sim.workloads.custom import is_controller
 
-#: The entries of an answer that have kept their meaning since version 0.3.0.
-_UNCHANGED_KEYS = ("question", "headlines", "fill_ratio", "has_show", "shares_layout", "warmup_s")
 _MAX_HEADLINES = 4
 #: A run states it among its conditions, not among its results.
 _FILL = "pangu.fill_ratio"
@@ -98,14 +96,7 @@ class Answer:
     @staticmethod
     def from_document(document: Mapping[str, Any]) -> Answer:
         """The inverse of :meth:`document`. Raises ValueError for a document of another shape."""
-        if is_old_answer(document):
-            document = {key: document[key] for key in _UNCHANGED_KEYS if key in document}
         return TypeAdapter(Answer).validate_python(document)
-
-
-def is_old_answer(document: Mapping[str, Any]) -> bool:
-    """Return whether a stored answer is of version 0.3.0 or earlier, whose timeline and phases cannot be read."""
-    return "bottlenecks" in document
 
 
 def answer_of(

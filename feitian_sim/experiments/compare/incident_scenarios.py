@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from feitian_sim.experiments.studies.axis_checks import list_assignments
 from feitian_sim.experiments.studies.incidents import (
     ENDLESS_WINDOW_S,
     START_S,
@@ -28,11 +29,13 @@ from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.throttle import ThrottleConfig
+from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.plugins import PluginFailure
 from feitian_sim.scenario.source.fragments import CONDITION, WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement, locate_override
 
@@ -40,6 +43,8 @@ from feitian_sim.scenario.source.overrides import format_replacement, locate_ove
 SAMPLES = 60
 #: The keys of a load that refer to the scenario's own timeline.
 _SCHEDULE_KEYS = ("start", "stop", "limit", "ramp", "stages", "crowds")
+#: The keys whose values an incident chooses, whatever the scenario says.
+_REPLACED_KEYS = ("faults", "operations", "duration", "warmup", "warmup_rule", "sample_every", "pangu.model")
 #: The least requests of a run: in all; for each disk and each client of a closed load; and of the rarer operation. About
 #: a fifth of the last fall into the repair, which is enough for its p99.9.
 _REQUESTS = 200_000
@@ -58,9 +63,10 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
         data=request.data,
         subsystems=request.subsystems,
         lint=False,
-        stored=request.provenance is not None,
     )
-    axes = _list_axes(written, request.axes) | {INCIDENT: tuple(incident.value for incident in incidents)}
+    axes = _list_axes(written, request.axes)
+    _check_not_replaced(written.scenario, axes)
+    axes |= {INCIDENT: tuple(incident.value for incident in incidents)}
     study = request.model_copy(update={"axes": axes}).study(lint=False, lints_base=False)
     variants = {}
     reasons = {}
@@ -70,6 +76,8 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
         is_surveyed = point.incident is not Incident.GROWTH or point.incident is incidents[0] or _needs_survey(variant)
         try:
             variants[point] = _derive(variant, point.incident, is_surveyed=is_surveyed)
+        except PluginFailure:
+            raise
         except ScenarioProblems as error:
             # A misspelled name or option is a mistake to correct, not a property of the policy.
             if any(variant.create_policy(key) is None for key in ("pangu.placement", "pangu.rebalance")):
@@ -127,6 +135,18 @@ def _list_axes(written: Loaded, given: Axes) -> Axes:
     fragments = written.scenario.conditions
     names = tuple(name for name in axes.pop(CONDITION, ()) if not any(map(is_event_key, fragments.get(name, ()))))
     return axes | {CONDITION: names} if names else axes
+
+
+def _check_not_replaced(scenario: Scenario, axes: Axes) -> None:
+    """Raise ScenarioError if an axis sets a key that the incidents replace."""
+    replaced = [tuple(key.split(".")) for key in (*_REPLACED_KEYS, *_list_other_systems(scenario))]
+    for key, values in axes.items():
+        for assignment in list_assignments(scenario, key, values):
+            if any(map(assignment.is_within, replaced)):
+                raise ScenarioError(
+                    f"{assignment.origin} sets {dotted(assignment.path)}, which the standard incidents replace: leave "
+                    "out the key, or the incidents"
+                )
 
 
 def _derive(variant: Loaded, incident: Incident, *, is_surveyed: bool) -> Loaded:

@@ -28,6 +28,7 @@ from feitian_sim.pangu.survey.survey import assign_disks, survey_levels
 from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plan_config import PlanConfig
+from feitian_sim.scenario.plugins import PluginFailure
 from feitian_sim.scenario.source.fragments import WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement, split
 
@@ -206,6 +207,8 @@ def capacity(
             usable = fmean(values)
             # The real cluster is one more layout, so this is its one-sided 95 % prediction interval.
             margin = float(stdtrit(layouts - 1, 0.95)) * math.sqrt(1 + 1 / layouts) * stdev(values) / usable
+    except PluginFailure:
+        raise
     except ScenarioProblems as error:
         return Capacity(0, needed, 0.0, reason=error.problems[0].message)
     except (ScenarioError, SimulatedError) as error:

@@ -18,6 +18,7 @@ from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.kernel.shortfall import find_shortfall
 from feitian_sim.scenario import Loaded, ScenarioProblems
+from feitian_sim.scenario.plugins import PluginFailure
 from feitian_sim.scenario.source.overrides import format_replacement
 
 
@@ -30,6 +31,8 @@ def simulate_rebalancing(evaluator: Evaluator, before: int, after: int) -> Steps
         return 0.0
     try:
         loaded = _load_growth(evaluator, before, after)
+    except PluginFailure:
+        raise
     except ScenarioProblems as error:
         return error.problems[0].message
     spec = ScenarioSpec.of(loaded, 1)

@@ -59,7 +59,6 @@ class JobTimes:
 
 def measure_job_times(tables: Tables) -> list[JobTimes]:
     """Return the times of the jobs that had not ended in the warm-up; the group with the most time in all is first."""
-    # Results up to version 0.3.0 have no templates.
     templates = read_templates(tables)
     if not templates:
         return []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import platform
 import shlex
@@ -17,9 +18,13 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.errors import EnvironmentFailure
 from feitian_sim.kernel.shortfall import Shortfall, drop_withheld
 
 SCHEMA_VERSION = 1
+#: The format of a results folder: the ``schema_version`` of its manifest and its plan. Raise it when a reader needs
+#: something that the last release did not write. No other format is read or converted.
+RESULTS_FORMAT = 2
 MANIFEST = "manifest.json"
 #: The request of a study, which is stored before its first run.
 PLAN = "plan.json"
@@ -54,6 +59,22 @@ def list_reported(records: Sequence[RunRecord]) -> list[dict[str, float]]:
     """Return the metrics of each run without those that any of them withholds, since a mean of the rest is biased."""
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
     return [drop_withheld(record.metrics, shortfalls) if shortfalls else record.metrics for record in records]
+
+
+def check_format(folder: Path) -> Path:
+    """Return ``folder``. Raises EnvironmentFailure if it has results of another format; damage is left to the reader."""
+    for name in (MANIFEST, PLAN):
+        try:
+            stored_format = int(json.loads((folder / name).read_bytes())["schema_version"])
+        except (OSError, ValueError, LookupError, TypeError, OverflowError, RecursionError):
+            continue
+        if stored_format != RESULTS_FORMAT:
+            age = "an older" if stored_format < RESULTS_FORMAT else "a newer"
+            raise EnvironmentFailure(
+                f"{folder} has results of format {stored_format}, from {age} version of feitian, and this version reads "
+                f"only format {RESULTS_FORMAT}: run the scenario again, or open the folder with the version that wrote it"
+            )
+    return folder
 
 
 def wall_clock() -> str:
@@ -162,7 +183,7 @@ def command_line() -> str:
 def document(*, status: str, started: str, records: Sequence[RunRecord], **about: Any) -> dict[str, Any]:
     """Build the manifest of an experiment that started at the :func:`wall_clock` time ``started``."""
     return {
-        "schema_version": SCHEMA_VERSION,
+        "schema_version": RESULTS_FORMAT,
         "status": status,
         **about,
         "digest": total_digest([record.digest for record in records]) if records else "",

@@ -96,11 +96,7 @@ class StudyFolder:
         """The variant of each run that has facts, by its folder."""
         self._files.check_folder()
         root = self.directory.absolute()
-        # Version 0.1.0 has no labels; its paths have the values of the axes.
-        labels = self.manifest.get("variants") or {
-            run.as_posix(): ", ".join(part.rpartition("=")[2] for part in run.parts[1:-1])
-            for run in sorted(path.parent.relative_to(root) for path in root.glob("runs/**/run=*/DONE"))
-        }
+        labels = self.manifest.get("variants", {})
         tasks = {
             confined(root, name): label for name, label in labels.items() if not name.startswith(f"runs/{BASELINE}/")
         }

@@ -31,7 +31,7 @@ from feitian_sim.experiments.results.confinement import (
     remove_files,
 )
 from feitian_sim.experiments.results.lock import FolderLock
-from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, file_hash
+from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, check_format, file_hash
 from feitian_sim.experiments.results.ownership import (
     is_presentation,
     is_run_result,
@@ -271,15 +271,15 @@ def _flushed_tables(path: Path) -> str:
 def locate(path: Path) -> Path:
     """Return the results folder at ``path``, or the only results folder inside it.
 
-    Raises EnvironmentFailure if there is no unique folder, or if it contains symbolic links.
+    Raises EnvironmentFailure if there is no unique folder, or if it contains symbolic links or has another format.
     """
     if is_results_folder(path):
-        return check_tree(path)
+        return check_format(check_tree(path))
     if not path.is_dir():
         raise EnvironmentFailure(f"{path}: there is no such results folder{_flushed_tables(path)}")
     inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
-        return check_tree(child(path, inside[0].name))
+        return check_format(check_tree(child(path, inside[0].name)))
     if not inside:
         raise EnvironmentFailure(f"{path} is not a results folder: it has no manifest.json{_flushed_tables(path)}")
     names = ", ".join(entry.name for entry in inside[:8])

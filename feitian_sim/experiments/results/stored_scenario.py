@@ -52,7 +52,7 @@ def load_stored(
     loaded = []
     for overrides in points:
         try:
-            loaded.append(load(path, overrides, seed, data=folders, lint=lint, stored=True))
+            loaded.append(load(path, overrides, seed, data=folders, lint=lint))
         except ScenarioProblems as error:
             problems += error.problems
     if problems:

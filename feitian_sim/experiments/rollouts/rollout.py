@@ -98,12 +98,12 @@ class Source:
 
     file: Path
     overrides: tuple[str, ...] = ()
-    data: Path | None = None
+    data: tuple[Path, ...] = ()
     output: Path = Path("results")
 
     def load(self, more: Sequence[str] = (), runs: int | None = None) -> Loaded:
         """Read the scenario. Raises ScenarioError if it is wrong, or has nothing to roll out."""
-        loaded = load(self.file, (*self.overrides, *more), runs=runs, data=[self.data] if self.data else [])
+        loaded = load(self.file, (*self.overrides, *more), runs=runs, data=self.data)
         config = loaded.scenario.dayu
         if config is None or not (config.commands or config.bare):
             raise ScenarioError(f"{self.file}: there is nothing to roll out: add dayu.commands")
@@ -242,9 +242,9 @@ def _run(
     settings = [*kept.overrides]
     if kept.manual_approval:
         settings += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
-    runs, data = 1 if kept.manual_approval else None, (source.data,) if source.data else ()
+    runs = 1 if kept.manual_approval else None
     overrides = (*source.overrides, *settings)
-    request = StudyRequest(params=Run(), scenario=source.file, overrides=overrides, runs=runs, data=data)
+    request = StudyRequest(params=Run(), scenario=source.file, overrides=overrides, runs=runs, data=source.data)
 
     def draw(results: Path) -> list[Path]:
         is_open = open_gate(Results(results).tables()) is not None

@@ -32,7 +32,7 @@ from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, recording
 from feitian_sim.scenario.plugin_inputs import find_unhashed_input
-from feitian_sim.scenario.plugins import unloading_user_modules
+from feitian_sim.scenario.plugins import PluginFailure, unloading_user_modules
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 
@@ -187,10 +187,18 @@ def run_task(task: Task) -> Outcome:
     return done.record
 
 
+class PluginReason(str):
+    """Why a task failed, if the cause is an exception in a plug-in."""
+
+    __slots__ = ()
+
+
 def failure_reason(error: Exception) -> str:
     """Return why a task failed. Raises an EnvironmentFailure again: with a full disk, the other tasks would fail too."""
     if isinstance(error, EnvironmentFailure):
         raise error
+    if isinstance(error, PluginFailure):
+        return PluginReason(error)
     # The message of a ScenarioError names its place by itself, down to the line of a user-defined class.
     return str(error) if isinstance(error, ScenarioError) else f"{type(error).__name__}: {error}"
 
@@ -221,6 +229,8 @@ class DocumentTask:
         with trusting(self.spec.trust), staged_run(self.folder) as staged, wrapping_os_errors(self.folder):
             try:
                 document = self.compute(_load(self.spec), make_folder(staged), self.notify or (lambda _: None))
+            except PluginFailure as error:
+                return PluginReason(error)
             except (ScenarioError, SimulatedError) as error:
                 return str(error)
             text = json.dumps(document, indent=2)

@@ -77,8 +77,8 @@ class Provenance(BaseModel):
 
     scenario_file: Path
     data: tuple[Path, ...]
-    #: The scenario's warnings, with their positions; None in a folder of version 0.3.0 or earlier.
-    diagnostics: tuple[Diagnostic, ...] | None = None
+    #: The scenario's warnings, with their positions.
+    diagnostics: tuple[Diagnostic, ...] = ()
     #: ``file:line`` of each fault.
     fault_lines: tuple[str, ...] = ()
     #: See :class:`.study.Study`. The copy of the scenario has its presets merged in.
@@ -109,9 +109,7 @@ class StudyRequest(BaseModel):
         """Load the variants, with the ``options`` and the errors of :func:`.study.study_of`."""
         options.setdefault("listed", [Point(tuple(point.items())) for point in self.listed_points])
         given = self.scenario, self.overrides, self.axes, self.seed, self.runs, self.data
-        study = study_of(
-            self.params.name, *given, subsystems=self.subsystems, stored=self.provenance is not None, **options
-        )
+        study = study_of(self.params.name, *given, subsystems=self.subsystems, **options)
         default = self.params.default_runs
         if default > 1 and study.base.own["runs"] == 1:
             # The default counts as the file's own number, so the folder's name does not show it.

@@ -25,7 +25,6 @@ from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, InvariantError, ScenarioError
-from feitian_sim.kernel.diagnostic import create_warning
 from feitian_sim.scenario.metrics import declared
 
 
@@ -51,10 +50,7 @@ class Run(StudyKind):
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`.request.StudyKind`."""
-        study = request.study(own_sweep="ignored")
-        axes = ", ".join(study.base.scenario.sweep)
-        message = f"sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}"
-        return study.with_warnings(*[create_warning("sweep-ignored", message)] * bool(axes))
+        return request.study(own_sweep="ignored").with_warnings()
 
     def folder_name(self, study: Study) -> str:
         """See :class:`.request.StudyKind`."""

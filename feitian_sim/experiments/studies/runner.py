@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.confinement import link, list_files, remove
 from feitian_sim.experiments.results.manifest import (
     MANIFEST,
     PLAN,
-    SCHEMA_VERSION,
+    RESULTS_FORMAT,
     RunRecord,
     Setup,
     document,
@@ -34,14 +34,15 @@ from feitian_sim.experiments.runs.executors import LocalEngine
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
-from feitian_sim.experiments.runs.task import Job, isolated
+from feitian_sim.experiments.runs.task import Job, PluginReason, isolated
+from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
 from feitian_sim.experiments.studies.basis import group_diagnostics
 from feitian_sim.experiments.studies.request import Provenance, StudyRequest, read_source_files
 from feitian_sim.experiments.studies.result import Context, Execution, StudyResult
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, EnvironmentFailure
-from feitian_sim.kernel.diagnostic import dump_diagnostics, sort_diagnostics
+from feitian_sim.kernel.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.scenario.lint.batched_limits import max_jobs
 from feitian_sim.scenario.lint.model_support import list_batched
@@ -60,7 +61,12 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
     """
     execution = execution or Execution()
     study = request.params.prepare(request)
-    if request.provenance is not None and request.provenance.diagnostics is not None:
+    if request.provenance is None:
+        command = "plan --find" if study.kind == "find" else study.kind
+        has_own_axes = bool(request.axes or request.listed_points)
+        unused = warn_of_unused_axes(study.base.scenario, command, study.axes, has_own_axes=has_own_axes)
+        study = replace(study, diagnostics=(*study.diagnostics, *unused))
+    else:
         study = replace(study, diagnostics=request.provenance.diagnostics)
     identity = StudyIdentity.of(request, study)
     if stored and identity.has_same_code(stored) and not identity.has_same_study(stored):
@@ -146,6 +152,11 @@ class _Runner:
                     )
             of_tasks = group_diagnostics(result.basis, self._context.outcomes)
             diagnostics = sort_diagnostics((*self._study.diagnostics, *result.diagnostics, *of_tasks))
+            if not format_failures(diagnostics):
+                # A search goes on after a candidate has failed, but an error in a plug-in is no property of a candidate.
+                ended = self._context.outcomes.values()
+                reasons = sorted({str(outcome) for outcome in ended if isinstance(outcome, PluginReason)})
+                diagnostics = sort_diagnostics((*diagnostics, *map(create_failure, reasons)))
             result = replace(result, diagnostics=diagnostics)
             errors = self._present(result)
         folder.commit(has_same_results=self._has_same_results(result))
@@ -164,7 +175,8 @@ class _Runner:
         """Return why a task failed, with the user's files in place of the copies that a resumed study reads."""
         loaded_file = Path(str(self._study.base.origin.absolute()))
         original = self._provenance.scenario_file
-        return reason.replace(str(loaded_file), str(original)).replace(str(loaded_file.parent), str(original.parent))
+        named = reason.replace(str(loaded_file), str(original)).replace(str(loaded_file.parent), str(original.parent))
+        return type(reason)(named)
 
     def _execute(self, tasks: Sequence[Job[Any]]) -> list[Any]:
         """Return the outcome of each task: the stored one if it is intact, or else that of its execution."""
@@ -284,7 +296,7 @@ class _Runner:
     def _write_plan(self) -> None:
         study = self._study
         plan = {
-            "schema_version": SCHEMA_VERSION,
+            "schema_version": RESULTS_FORMAT,
             "kind": self._kind.name,
             "name": study.base.scenario.name,
             **self._request.model_dump(mode="json", exclude=None if self._request.listed_points else {"listed_points"}),

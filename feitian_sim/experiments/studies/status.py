@@ -11,7 +11,7 @@ from typing import Any
 
 from feitian_sim.experiments.results.confinement import check_tree
 from feitian_sim.experiments.results.lock import is_held
-from feitian_sim.experiments.results.manifest import PLAN, SCHEMA_VERSION
+from feitian_sim.experiments.results.manifest import PLAN, SCHEMA_VERSION, check_format
 from feitian_sim.experiments.results.ownership import read_cost
 from feitian_sim.experiments.results.store import StagedFolder
 from feitian_sim.experiments.runs.run_folder import finished_runs
@@ -51,7 +51,7 @@ def locate_study(directory: Path) -> Path:
     for present in (staged.path, staged.interrupted, staged.final):
         # Folders can be renamed, so one with a related name may hold another study.
         if present.is_dir() and (not directory.is_dir() or read_plan_entry(check_tree(present), "study") == named_study):
-            return check_tree(present)
+            return check_format(check_tree(present))
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
     matching = fnmatch.filter(stopped_in(directory.parent), name)
     if len(matching) > 1:

@@ -22,6 +22,7 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
+from feitian_sim.experiments.studies.axis_checks import check_overlaps
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.labels import Detail, choose_detail, describe_value, is_event_key
 from feitian_sim.kernel import ScenarioError
@@ -250,19 +251,18 @@ def study_of(
     own_sweep: Literal["required", "optional", "ignored"] = "required",
     lint: bool = True,
     lints_base: bool = True,
-    stored: bool = False,
     subsystems: Iterable[Subsystem] = SUBSYSTEMS,
 ) -> Study:
     """Load a scenario at each point of ``axes``, or of its own sweep if ``axes`` is empty.
 
     Raises ScenarioError for mistakes at any point. ``listed`` points take the place of the axes. Those with mistakes
     become ``Study.rejected``, and raise only if no other point is left. Without ``lint``, the variants cannot be run.
-    A ``stored`` scenario may have the key names of an earlier version. Named conditions apply only to kinds whose
-    ``own_sweep`` is required. ``lints_base``: whether the scenario must also pass lint without the values of the axes.
+    Named conditions apply only to kinds whose ``own_sweep`` is required.
+    ``lints_base``: whether the scenario must also pass lint without the values of the axes.
     """
 
     def load_at(point: Point, lint: bool) -> Loaded:
-        loaded = load(path, (*overrides, *point.overrides), seed, runs, data, subsystems, lint=lint, stored=stored)
+        loaded = load(path, (*overrides, *point.overrides), seed, runs, data, subsystems, lint=lint)
         # The results describe the input files as they are now, even if they change during the study.
         return replace(loaded, inputs_then=loaded.inputs)
 
@@ -271,6 +271,14 @@ def study_of(
     is_varied = own_sweep == "required" or (own_sweep == "optional" and has_axes)
     adds_conditions = own_sweep == "required" and INCIDENT not in axes
     axes = axes_of(base, axes, adds_conditions=adds_conditions) if is_varied and not listed else {}
+    varied = {key: values for key, values in (_axes_over(listed) or axes).items() if key != INCIDENT}
+    check_overlaps(base.scenario, varied)
+    selections = [override for override in overrides if override.partition("=")[0].strip() == CONDITION]
+    if selections and varied:
+        # A condition that --set selects is no longer among those of the base.
+        others = [override for override in overrides if override not in selections]
+        written = load(path, others, seed, runs, data, subsystems, lint=False).scenario
+        check_overlaps(written, varied | {CONDITION: tuple(each.partition("=")[2].strip() for each in selections)})
     variants, rejected = {}, {}
     for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or points_of(axes):
         try:

@@ -18,6 +18,7 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel.merge import OneValue
 
 
 def _as_tuple(value: Any) -> Any:
@@ -55,7 +56,7 @@ class TraceConfig(StrictModel):
         description="iso (2019-01-04T14:41:12-0500, or a date alone), us (6/21/2005 10:54), or a number of seconds, "
         "milliseconds or microseconds, since 1970 or since any other midnight. Default: the format's, else iso.",
     )
-    where: dict[str, tuple[str, ...]] | None = Field(
+    where: Annotated[dict[str, tuple[str, ...]], OneValue] | None = Field(
         default=None, description="Keep rows whose column has one of these values. Default: the format's, else all."
     )
     start: str | None = Field(

@@ -28,6 +28,7 @@ from feitian_sim.kernel import (
     written,
 )
 from feitian_sim.kernel.knobs import IfDefault
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.setting_marks import Acts
 
 #: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
@@ -233,7 +234,7 @@ class TaskConfig(StrictModel):
         description="Instances (count); default: one a split of its input files. Source: the job.",
     )
     resources: ResourceConfig = Field(default_factory=ResourceConfig, description="What one of its workers needs.")
-    after: Annotated[Mapping[str, Edge], BeforeValidator(_edges)] = Field(
+    after: Annotated[Mapping[str, Edge], BeforeValidator(_edges), OneValue] = Field(
         default_factory=dict, description="Tasks that it depends on: a name, names, {name: stream}, or whole edges."
     )
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")

@@ -15,6 +15,7 @@ from feitian_sim.kernel import (
     SizeDistribution,
     written,
 )
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad, unscripted
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight
@@ -91,7 +92,7 @@ class AppendLoad(ClientLoad):
     popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
 
 
-class MixRatios(OperationMix):
+class MixRatios(OperationMix, OneValue):
     """Relative frequencies of operations."""
 
     read: float = weight("reads")
@@ -171,7 +172,7 @@ class LogHistoryLoad(Load):
     )
 
 
-class FileHistoryRatios(OperationMix):
+class FileHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of file operations."""
 
     create: float = weight("creations of empty files", 4)

@@ -15,13 +15,14 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.presets import declare_preset, expand_preset
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import PacedLoad
 
 
-class OnlineMix(OperationMix):
+class OnlineMix(OperationMix, OneValue):
     """Weights of the operations, relative to each other."""
 
     preset: Literal["oltp", "tpcc", "virtual-disk", "mail", "objects"] | None = declare_preset()
@@ -52,7 +53,7 @@ class OnlineMix(OperationMix):
         return self
 
 
-class MixFile(StrictModel):
+class MixFile(StrictModel, OneValue):
     """A block trace or benchmark configuration that supplies the proportions and sizes of operations."""
 
     file: str = Field(

@@ -25,8 +25,7 @@ from feitian_sim.report.timeline import draw_timeline, time_scale
 _OPERATION = "nuwa.operation"
 _WRITES = ("create", "put", "delete", "multi")
 #: The operation names under which unanswered reads and writes are recorded.
-# Results of version 0.1.0 call a linearizable read "fresh".
-_REQUESTED = {"writes": _WRITES, "reads": ("get", "linearizable_read", "fresh")}
+_REQUESTED = {"writes": _WRITES, "reads": ("get", "linearizable_read")}
 _STYLES = {"writes": SeriesStyle(BLUE, SOLID), "reads": SeriesStyle(VERMILLION, DASHED)}
 #: About as many windows as a figure's column can show.
 _WINDOWS = 150

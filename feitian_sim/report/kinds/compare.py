@@ -18,7 +18,6 @@ from feitian_sim.experiments.compare.overview import (
     list_repair_outcomes,
 )
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.number_format import counted, format_labelled, format_number, format_row
 from feitian_sim.kernel.phrases import capitalize
 from feitian_sim.report.kinds import sweep
@@ -33,21 +32,12 @@ _MAIN_FIGURES = 2
 
 
 def build_report(folder: Path) -> Report:
-    """Return the report of a comparison. Raises EnvironmentFailure if it is unfinished or of an older version."""
+    """Return the report of a comparison. Raises EnvironmentFailure if it is unfinished."""
     if not (folder / Compare.document_file).is_file():
         # A comparison without a finished run has only the summary of a sweep.
         return sweep.build_report(folder)
     document = read_document(folder / Compare.document_file)
-    if "goals" not in document:
-        raise EnvironmentFailure(f"{folder} was written by an older version: run the comparison again")
     summary = sweep.read_finished(folder, "summary.json")
-    # Version 0.3.0 did not write these entries.
-    for key in ("further_differences", "method", "axes", "show", "selected", "conditions"):
-        document.setdefault(key, [])
-    for key in ("names", "refused", "unrepaired"):
-        document.setdefault(key, {})
-    document.setdefault("is_same", False)
-    document.setdefault("run_counts", dict.fromkeys(document["variants"], summary["runs"]))
     document["answer"] += sweep.describe_declared(summary["points"])
     return replace(
         describe_comparison(document, sweep.list_run_folders(folder)),

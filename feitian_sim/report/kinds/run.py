@@ -14,7 +14,7 @@ from math import isclose
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.answer.answer import Answer, is_old_answer
+from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.goals import get_label
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
@@ -22,7 +22,6 @@ from feitian_sim.experiments.answer.text import found_text, verdict_word
 from feitian_sim.experiments.results.job_times import JobTimes, measure_job_times
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, create_warning
 from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_seconds
@@ -65,17 +64,7 @@ def build_report(folder: Path) -> Report:
         draw=partial(_draw, data),
         png_count=_PNG_COUNT,
         links=list(_list_links(data, results)),
-        diagnostics=list(_diagnose_old_answer(results.document.get("answer", {}))),
     )
-
-
-def _diagnose_old_answer(answer: Mapping[str, Any]) -> Iterator[Diagnostic]:
-    if is_old_answer(answer):
-        for phrase in answer.get("degraded", ()):
-            yield create_degraded("unhealthy", f"at the end of run 0: {phrase}")
-        yield create_warning(
-            "old-results", "an earlier version wrote these results: run again for the timeline and the loads"
-        )
 
 
 def _describe_runs(

@@ -8,7 +8,7 @@ from typing import Any, get_args
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.merge import KIND, PRESET, MergeSchema, merge
+from feitian_sim.kernel.merge import KIND, PRESET, MergeSchema, OneValue, merge
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.scenario.source.schema_walk import Branch, branches, field_names, inner
@@ -45,6 +45,15 @@ class KeySchema(MergeSchema):
         """Whether the value is a named variant or condition."""
         return self.path[:-1] in (("variants",), ("conditions",))
 
+    def is_one_value(self, value: Any) -> bool:
+        """Return whether ``value`` is a target, a mix, a distribution or another mapping that a layer replaces whole."""
+        allowed = _list_branches(self)
+        if not any(map(is_one_value, allowed)):
+            return False
+        # A key can have several types: the ``service`` of a load is a distribution of times, or a service of Fuxi.
+        sections = (branch.model for branch in allowed if branch.model and not is_one_value(branch))
+        return not (isinstance(value, dict) and any(value.keys() <= field_names(model).keys() for model in sections))
+
     def expand(self, value: Any) -> dict[str, Any]:
         """Return the mapping for which a number, or the name of a preset, kind or policy, is short."""
         if isinstance(value, int) and self.path in _NUMBER_KEYS:
@@ -77,6 +86,11 @@ class KeySchema(MergeSchema):
     @property
     def _is_policy(self) -> bool:
         return any(get_args(branch.annotation) == (str, Any) for branch in _list_branches(self))
+
+
+def is_one_value(branch: Branch) -> bool:
+    """Return whether a type is marked as :class:`~feitian_sim.kernel.merge.OneValue`."""
+    return issubclass(branch.model, OneValue) if branch.model else any(mark is OneValue for mark in branch.metadata)
 
 
 @lru_cache(maxsize=1024)

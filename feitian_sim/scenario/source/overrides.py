@@ -5,19 +5,19 @@ appends to the list. A key that contains a dot is written ``sweep['pangu.placeme
 of the scenario, and its problems read ``--set key: message``.
 
 An override is one more layer (see :mod:`feitian_sim.kernel.merge`): ``a.b=3`` is the same as ``a: {b: 3}`` in a
-file. Only an override can reach into a list.
+file. Only an override can reach into a list, or set one field of a mapping that is one value.
 """
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, mark_replacement, merge
+from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, mark_replacement, merge, merge_keys
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
@@ -69,6 +69,26 @@ def index_overrides(overrides: Iterable[str]) -> dict[KeyPath, Any]:
     for path, value in map(split, overrides):
         stated |= index_values(value, path)
     return stated
+
+
+def list_set_paths(path: KeyPath, value: Any, model: type[BaseModel]) -> Iterator[KeyPath]:
+    """Yield the paths whose values the override of ``path`` with ``value`` may replace, in a scenario of ``model``."""
+    schema = KeySchema(model, path)
+    parent = KeySchema(model, path[:-1])
+    key = str(path[-1])
+    if isinstance(value, dict) and not schema.is_one_value(value):
+        selects = any(selector in value and schema.is_selector(selector) for selector in (KIND, PRESET))
+        if not selects and value.get(REPLACE) is not True:
+            for name in filter(lambda name: name != REPLACE, value):
+                yield from list_set_paths((*path, name), value[name], model)
+            return
+    edits_item = key == KIND and any(isinstance(part, int) for part in path)
+    if key == REPLACE or (key in (KIND, PRESET) and parent.is_selector(key) and not edits_item):
+        yield parent.path
+        return
+    yield path
+    if alternative := parent.find_alternative(key):
+        yield (*parent.path, alternative)
 
 
 def apply(source: Source, overrides: Iterable[str], model: type[BaseModel]) -> list[Problem]:
@@ -134,16 +154,18 @@ def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any
         item = items[part] if part < len(items) else None
         changed = merge(item, _build_layer(item, path, value, inner), inner)
         return [*items[:part], changed, *items[part + 1 :]]
+    written = base
     if base is None or (not isinstance(base, dict | list) and (schema.expand(base) or schema.accepts_key(part))):
         base = {}
     _check_fits(base, part, path, depth)
     layer = {part: _build_layer(base.get(part), path, value, inner)}
     if schema.is_layer:
-        return base | {part: merge(base.get(part), layer[part])}
+        is_whole = depth + 1 == len(path) and KeySchema(schema.model, key_path(part) or ()).is_one_value(value)
+        return base | {part: merge(None if is_whole else base.get(part), layer[part])}
     if part == KIND and any(isinstance(outer, int) for outer in schema.path):
         # `faults[0].kind` edits an item, whose time and target no layer below could supply.
-        return base | layer
-    return layer
+        layer = base | layer
+    return merge_keys(written, layer, schema) if schema.is_one_value(written) else layer
 
 
 def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> None:
@@ -174,7 +196,8 @@ def _rejected(name: str, message: str) -> ScenarioProblems:
 def split_axes(settings: Iterable[str]) -> tuple[tuple[str, ...], dict[str, tuple[str, ...]]]:
     """Split a sweep's ``--set`` options into single-value settings and axes with comma-separated values.
 
-    A comma within brackets, braces or quotes belongs to its value. Raises ScenarioProblems.
+    A comma within brackets, braces or quotes belongs to its value. Further values for the key of an axis are added to
+    it. Raises ScenarioProblems.
     """
     single: list[str] = []
     axes: dict[str, tuple[str, ...]] = {}
@@ -183,12 +206,13 @@ def split_axes(settings: Iterable[str]) -> tuple[tuple[str, ...], dict[str, tupl
         if not equals or not key.strip():
             raise _rejected(setting, "write key=value, or an axis as key=value,value")
         values = _at_top_level(text)
-        if len(values) == 1:
+        if len(values) == 1 and key.strip() not in axes:
             single.append(setting)
             continue
         if not all(values):
             raise _rejected(key, f"the axis {text!r} has an empty value")
-        axes[key.strip()] = tuple(values)
+        earlier = axes.get(key.strip(), ())
+        axes[key.strip()] = (*earlier, *(value for value in values if value not in earlier))
     return tuple(single), axes
 
 

@@ -15,6 +15,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import OneOf, Threshold, Times
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
@@ -30,7 +31,7 @@ class TableConfig(StrictModel):
     """Configuration of a table that exists when the simulation starts."""
 
     name: str = Field(description="Name of the table: letters, digits and _.")
-    key: Mapping[str, KeyType] = Field(
+    key: Annotated[Mapping[str, KeyType], OneValue] = Field(
         default={"id": "string"},
         description="Key columns in their order, each integer, string or binary; default {id: string}.",
         examples=[{"customer": "string", "number": "integer"}],

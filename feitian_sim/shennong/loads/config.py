@@ -10,11 +10,12 @@ from feitian_sim.kernel import (
     Duration,
     written,
 )
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 
 
-class DashboardHistoryRatios(OperationMix):
+class DashboardHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of queries to Shennong."""
 
     metric: float = weight("queries of a metric over time, each of shennong.analysis.metrics in turn", 2)

@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, written
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.history_config import HistoryLoad, unscripted
 from feitian_sim.workloads.lint import LoadScope
@@ -14,7 +15,7 @@ from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import PacedLoad
 
 
-class NuwaRatios(OperationMix):
+class NuwaRatios(OperationMix, OneValue):
     """Relative frequencies of the operations."""
 
     get: float = weight("reads from the client's server")
@@ -63,7 +64,7 @@ class NuwaLoad(PacedLoad):
         return self
 
 
-class NuwaHistoryRatios(OperationMix):
+class NuwaHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of Nuwa operations."""
 
     put: float = weight("writes of a file", 4)

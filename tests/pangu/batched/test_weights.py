@@ -10,10 +10,8 @@ import pytest
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.batched.copies import moves
-from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
-from feitian_sim.scenario.upgrade import upgrade
 from tests.pangu.batched.test_model import ALL, CHUNK, HUNDRED, LOSS, loaded
 
 #: 100,000 chunks in 2,000 rows of 50.
@@ -111,9 +109,6 @@ def test_a_run_says_that_it_is_weighted_and_warns_near_a_loss(machines: int, war
     assert ("a small loss can be missed" in " ".join(map(str, result.warnings))) == warns
 
 
-def test_the_key_of_enlarged_chunks_is_explained_and_dropped_from_earlier_results():
+def test_the_key_of_enlarged_chunks_is_explained():
     with pytest.raises(ScenarioError, match=r"real_chunk_size.*it was removed.*pangu.max_pieces"):
         loaded({}, durability={"real_chunk_size": "64MiB"})
-    data = {"name": "old", "durability": {"real_chunk_size": "64MiB", "cycles": 100}}
-    upgrade(data, Scenario)
-    assert data["durability"] == {"cycles": 100}

@@ -34,7 +34,7 @@ def of_another_format(folder: Path) -> None:
         (lambda folder: (folder / FACTS / "pangu.repair.parquet").unlink(), [], "is incomplete, it has no runs/"),
         (lambda folder: (folder / FACTS / "pangu.repair.parquet").write_text("x"), [], "pangu.repair.parquet is damaged"),
         (lambda folder: (folder / "scenario.resolved.yaml").write_text("a: ["), [], "scenario.resolved.yaml"),
-        (of_another_format, [], "has results of format 0, and this version reads format 1"),
+        (of_another_format, [], "has results of format 0, from an older version"),
         (None, ["--run", "1"], "there is no run 1"),
         (None, ["--from", "5m"], "must be before the end of the run"),
         (None, ["--from", "20s", "--to", "10s"], "must be before --to"),

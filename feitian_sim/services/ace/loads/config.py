@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, written
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.paced_config import PacedLoad
 from feitian_sim.workloads.popularity_config import Popularity
 
@@ -22,7 +23,7 @@ class WebLoad(PacedLoad):
 
     kind: Literal["web"]
     application: str = Field(description="Name of the application, one of ace.applications. Visits start when it serves.")
-    pages: Mapping[str, Annotated[float, Field(ge=0)]] = Field(
+    pages: Annotated[Mapping[str, Annotated[float, Field(ge=0)]], OneValue] = Field(
         default={}, description="Weights of the pages: {home: 5, buy: 1}; default: all pages of the application alike."
     )
     visit: float = Field(

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 from pydantic import Field, field_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, written
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
@@ -15,7 +16,7 @@ from feitian_sim.workloads.traces import INSTANCE_FORMATS
 from feitian_sim.workloads.traces.opendc import fragments_name
 
 
-class InstanceChanges(OperationMix):
+class InstanceChanges(OperationMix, OneValue):
     """Relative weights of the operations that users perform on an instance during its lifetime."""
 
     reboot: float = weight("restarts")
@@ -35,7 +36,7 @@ class InstancesLoad(PacedLoad):
     user: str = Field(
         default="tenant", pattern=r"^[a-z][a-z0-9-]*$", description="The user of the instances; default tenant."
     )
-    flavours: Mapping[str, float] = Field(
+    flavours: Annotated[Mapping[str, float], OneValue] = Field(
         default={"g-large": 1.0},
         min_length=1,
         description="Flavours with their weights; default {g-large: 1}.",

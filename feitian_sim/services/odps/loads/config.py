@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.services.odps.config import DEFAULT_PROJECT
 from feitian_sim.workloads.paced_config import PacedLoad
 
@@ -21,7 +22,9 @@ class OdpsQueriesLoad(PacedLoad):
         description="Text file with statements, each ended by ';'. A comment '-- name: top-customers' before one names "
         "it. Searched beside the scenario, in --data DIR or $FEITIAN_DATA.",
     )
-    queries: Mapping[str, str] = Field(default_factory=dict, description="Statements by name, instead of file.")
+    queries: Annotated[Mapping[str, str], OneValue] = Field(
+        default_factory=dict, description="Statements by name, instead of file."
+    )
     only: tuple[str, ...] = Field(default=(), description="Names of the statements of file that run; default: all.")
     order: Literal["round-robin", "random"] = Field(
         default="round-robin", description="Whether statements run in turn or are drawn; default round-robin."

@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, written
 from feitian_sim.kernel.config_types import FileOrKeys
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
@@ -16,7 +17,7 @@ from feitian_sim.workloads.popularity_config import Popularity
 _WHERE = "Searched beside the scenario, in --data DIR or $FEITIAN_DATA."
 
 
-class ObjectRatios(OperationMix):
+class ObjectRatios(OperationMix, OneValue):
     """Relative frequencies of operations on objects."""
 
     get: float = weight("reads of whole objects")
@@ -113,7 +114,7 @@ class ObjectTraceLoad(Load):
     )
 
 
-class ObjectHistoryRatios(OperationMix):
+class ObjectHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of operations on objects."""
 
     get: float = weight("reads of an object", 4)

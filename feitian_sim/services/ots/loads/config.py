@@ -17,6 +17,7 @@ from typing import Any, Literal
 from pydantic import Field, ValidationError, model_validator
 
 from feitian_sim.kernel import Duration, ScenarioError, Size, written
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.services.ots.config import TableConfig
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -30,7 +31,7 @@ _SOURCE = "Source: YCSB's CoreWorkload."
 _RECORDS = 1000
 
 
-class YcsbKeys(OperationMix):
+class YcsbKeys(OperationMix, OneValue):
     """YCSB properties as load settings. A null value falls back to the property file, then the default."""
 
     recordcount: int | None = Field(
@@ -240,7 +241,7 @@ def read_properties(name: str, text: str) -> dict[str, Any]:
     return {key: getattr(model, key) for key in found}
 
 
-class TableHistoryRatios(OperationMix):
+class TableHistoryRatios(OperationMix, OneValue):
     """Relative frequencies of operations on rows."""
 
     get: float = weight("reads of a row", 4)

@@ -8,11 +8,12 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import DurationDistribution
 from feitian_sim.kernel.config_types import FileOrKeys
+from feitian_sim.kernel.merge import OneValue
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
 
 
-class TpccWeights(OperationMix):
+class TpccWeights(OperationMix, OneValue):
     """Relative frequencies of the transactions of TPC-C. Source: clause 5.2.3, and the usual 45 % of new orders."""
 
     new_order: float = weight("new orders", 45)

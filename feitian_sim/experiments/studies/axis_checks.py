@@ -1,0 +1,82 @@
+"""Finds the axes of a study that would have no effect: those that another overwrites, and those that are left out."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import combinations, product
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.source.fragments import CONDITION, SECTIONS, VARIANT
+from feitian_sim.scenario.source.overrides import key_path, list_set_paths, split
+
+
+@dataclass(frozen=True, slots=True)
+class Assignment:
+    """A key that an axis sets. ``origin`` names the variant, the condition or the axis in a message."""
+
+    origin: str
+    path: KeyPath
+
+    def is_within(self, path: KeyPath) -> bool:
+        """Return whether the key is ``path`` or lies below it."""
+        return self.path[: len(path)] == path
+
+
+def list_assignments(scenario: Scenario, key: str, values: Sequence[str]) -> list[Assignment]:
+    """Return what the ``values`` of the axis ``key`` set. Raises ScenarioProblems for a value that cannot be parsed."""
+    assignments = []
+    for value in values:
+        if key in SECTIONS:
+            origin = f"the {key} {value!r}"
+            fragment = getattr(scenario, SECTIONS[key]).get(value, {})
+            settings = [(key_path(name) or (name,), setting) for name, setting in fragment.items()]
+        else:
+            origin = f"the axis {key}"
+            settings = [split(f"{key}={value}")]
+        for path, setting in settings:
+            assignments += [Assignment(origin, each) for each in list_set_paths(path, setting, type(scenario))]
+    return list(dict.fromkeys(assignments))
+
+
+def check_overlaps(scenario: Scenario, axes: Mapping[str, Sequence[str]]) -> None:
+    """Raise ScenarioError if a condition sets a varied key, or if an axis overwrites what an earlier one sets."""
+    if len(axes) < 2:
+        return
+    assignments = {key: list_assignments(scenario, key, values) for key, values in axes.items()}
+    for earlier_key, later_key in combinations(axes, 2):
+        has_condition = CONDITION in (earlier_key, later_key)
+        for earlier, later in product(assignments[earlier_key], assignments[later_key]):
+            if earlier.is_within(later.path) or (has_condition and later.is_within(earlier.path)):
+                raise ScenarioError(
+                    f"{later.origin} sets {dotted(later.path)}, and {earlier.origin} sets {dotted(earlier.path)}, so a "
+                    "result would not be what its label says: set the key in only one of them"
+                )
+
+
+def warn_of_unused_axes(
+    scenario: Scenario, command: str, axes: Mapping[str, Collection[str]], *, has_own_axes: bool = False
+) -> Iterator[Diagnostic]:
+    """Yield a warning for the sweep, the variants and the conditions of a scenario that are not among ``axes``.
+
+    ``has_own_axes``: whether the user has given axes, which take the place of the sweep and the variants.
+    """
+    if not has_own_axes and (keys := ", ".join(key for key in scenario.sweep if key not in axes)):
+        message = f"sweep has no effect in `feitian {command}`: use `feitian sweep` to vary {keys}"
+        yield create_warning("sweep-ignored", message)
+    for key, section in SECTIONS.items():
+        fragments = getattr(scenario, section)
+        # `--set variant=NAME` leaves that one, with nothing more to apply.
+        is_selected = len(fragments) == 1 and not any(fragments.values())
+        is_chosen = has_own_axes and (key == VARIANT or key in axes)
+        names = [name for name in fragments if name not in axes.get(key, ())]
+        if names and not is_selected and not is_chosen:
+            share = "leaves out some" if key in axes else "runs none"
+            message = (
+                f"`feitian {command}` {share} of the {section} ({'; '.join(names)}): select one with --set {key}=NAME, "
+                "or run all with `feitian compare FILE`"
+            )
+            yield create_warning(f"{section}-ignored", message)
