@@ -208,7 +208,7 @@ def test_only_what_the_user_has_set_is_blamed_on_set(tmp_path: Path) -> None:
     study = _prepare(tmp_path, "disk,rack", pangu={"dataset": {"bytes": "1GB"}})
     (warning,) = (warning for warning in study.diagnostics if warning.subject == "pangu.survey")
     assert "--set" not in str(warning)
-    given = {"overrides": (), "varied": ("pangu.replicaz=2,3",), "data": None, "seed": None, "dry_run": True}
+    given = {"overrides": (), "varied": ("pangu.replicaz=2,3",), "data": (), "seed": None, "dry_run": True}
     with pytest.raises(ScenarioError, match=r"^--vary pangu\.replicaz: "):
         start(Compare(), study.base.path, given)
 
