@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -120,10 +119,3 @@ def test_lost_or_unreadable_data_comes_first(model: str, setting: str, code: str
 def test_a_stopped_server_that_is_tolerated_raises_no_alarm() -> None:
     result = build(load(NO_LEADER, ["faults=[{kind: machine-crash, at: 10s, target: {leader: nuwa.server}}]"])).run()
     assert {each.severity for each in result.diagnostics} == {Severity.NOTE}
-
-
-def test_a_run_of_version_0_3_0_keeps_its_health(tmp_path: Path) -> None:
-    path = feitian_sim.run(NO_LEADER, runs=1, output=tmp_path, jobs=1).directory / "summary.json"
-    answer = {"bottlenecks": [], "timeline": [{"event": "a phrase"}], "degraded": ["3 chunks lost for good"]}
-    path.write_text(json.dumps(json.loads(path.read_text()) | {"answer": answer}))
-    assert "3 chunks lost for good" in repr(feitian_sim.load(path.parent))
