@@ -95,15 +95,7 @@ def dump_diagnostics(diagnostics: Iterable[Diagnostic]) -> list[dict[str, Any]]:
 
 def read_diagnostics(document: Mapping[str, Any]) -> tuple[Diagnostic, ...]:
     """Return the diagnostics in a manifest or in the document of a task. Raises ValueError if they are malformed."""
-    if "diagnostics" in document:
-        return _create_adapter().validate_python(document["diagnostics"])
-    # Up to version 0.3.0, each severity had a list of its own.
-    notes = (
-        Diagnostic(code=note["name"], severity=Severity.NOTE, message=note["text"], metrics=tuple(note["metrics"]))
-        for note in document.get("notes", ())
-    )
-    warnings = (create_warning("unknown", text) for text in document.get("warnings", ()))
-    return (*map(create_failure, document.get("failures", ())), *warnings, *notes)
+    return _create_adapter().validate_python(document.get("diagnostics", ()))
 
 
 @cache

@@ -10,7 +10,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, dump_diagnostics, read_diagnostics
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.roles import roles
 from tests.support.paths import REPOSITORY
@@ -54,18 +54,6 @@ def test_diagnostics_are_grouped_by_code(variants: dict[str, list[str]], expecte
 def test_a_withheld_value_is_reported_only_if_the_answer_uses_it(used: tuple[str, ...], count: int) -> None:
     withheld = Diagnostic(code="shortfall", severity=Severity.WITHHELD, message="", metrics=("a.*",))
     assert len(group_diagnostics([Basis("", (Path(),), used)], {Path(): create_record([withheld])})) == count
-
-
-def test_a_manifest_of_version_0_3_0_is_read() -> None:
-    old = read_diagnostics(
-        {"failures": ["f"], "warnings": ["w"], "notes": [{"name": "c", "text": "n", "metrics": ["m"]}]}
-    )
-    assert [(each.severity, str(each), each.metrics) for each in old] == [
-        ("failed", "f", ()),
-        ("warning", "w", ()),
-        ("note", "n", ("m",)),
-    ]
-    assert read_diagnostics({"diagnostics": dump_diagnostics(old)}) == old
 
 
 def test_the_runs_that_end_without_a_leader_are_counted(tmp_path: Path) -> None:

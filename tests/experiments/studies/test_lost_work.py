@@ -185,25 +185,6 @@ def test_lint_takes_settings(queue: Path) -> None:
     assert invoke(["lint", str(queue), "--set", "cluster.racks=0"]) == ExitCode.REJECTED
 
 
-@pytest.mark.slow
-def test_a_folder_of_version_0_1_0_is_loaded_and_resumed(queue: Path, tmp_path: Path) -> None:
-    result = compare(queue, axes=AXES, runs=2, baseline="2", output=tmp_path)
-    folder = result.directory
-
-    def downgrade(document: dict[str, Any]) -> None:
-        for key in ("params", "source_hash", "diagnostics", "fault_lines", "variants", "runs_in_all"):
-            document.pop(key, None)
-        document.update({"baseline": 1} if "points" in document else {})
-        document.pop("" if "points" in document else "kind", None)
-
-    for name in ("plan.json", "manifest.json"):
-        forge(folder, name, downgrade)
-    facts = feitian_sim.load(folder).facts("hardware.request")
-    assert list(facts.groupby(["variant", "run"]).groups) == [("1", 0), ("1", 1), ("2", 0), ("2", 1)]
-    resumed = feitian_sim.resume(folder)
-    assert (resumed.digest, resumed.document["baseline"]) == (result.digest, "2")
-
-
 def test_a_sweep_shows_intervals_and_says_if_its_points_are_identical(
     queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

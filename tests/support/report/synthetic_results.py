@@ -42,7 +42,7 @@ MANIFEST = {
     "digest": "ab" * 32,
     "python": "3.11.9",
     "versions": {"numpy": "2.4", "simpy": "4.1"},
-    "warnings": ["half of the run is warm-up"],
+    "diagnostics": [{"code": "lint", "severity": "warning", "message": "half of the run is warm-up"}],
 }
 
 
