@@ -290,5 +290,5 @@ def _requests(context: LoadContext) -> list[list[_Request]]:
         masters(files.RenameFile(_PATH, _OTHER_PATH), ("write", _PATH), ("write", _OTHER_PATH)),
         masters(files.SnapshotFile(_PATH, _OTHER_PATH), ("read", _PATH), ("create", _OTHER_PATH)),
         chunks(PullChunk(_NO_CHUNK, 1, 0, 0), ("read", "/.chunks"), is_harmless=True),
-        chunks(files.DropReplicas(()), ("call", "/.servers")),
+        chunks(files.DropReplicas(chunks=(), versions=()), ("call", "/.servers")),
     ]
