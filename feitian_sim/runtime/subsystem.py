@@ -271,6 +271,8 @@ class Subsystem:
     load_metrics: str = ""
     #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.kernel.incident.Incident`.
     timeline: Reference | None = None
+    #: Yields each :class:`~feitian_sim.kernel.incident.Period` of the system, from the tables of a finished run.
+    periods: Reference = lambda tables: ()
     #: Yields what it decided, from the tables of a finished run: an :class:`~feitian_sim.runtime.decisions.Action` for
     #: the timeline, or a sentence without a final period for the details. Many events of one kind share one.
     decisions: Reference = lambda tables: ()

@@ -1,0 +1,18 @@
+"""Collects the timeline of a finished run from its triggers and from the periods that its systems report."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from feitian_sim.experiments.answer.triggers import list_triggers
+from feitian_sim.kernel.incident import Timeline, divide
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+
+def build_timeline(run: Tables, subsystems: Sequence[Subsystem] = SUBSYSTEMS) -> Timeline:
+    """Return the triggers, periods and segments of a run. All its loads share the segments."""
+    triggers = list_triggers(run)
+    periods = tuple(period for system in subsystems for period in resolved(system.periods)(run))
+    return Timeline(triggers=triggers, periods=periods, segments=divide(triggers, periods, run.warmup_s, run.duration_s))
