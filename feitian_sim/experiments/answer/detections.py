@@ -7,7 +7,7 @@ from collections.abc import Container
 from dataclasses import dataclass
 from operator import attrgetter
 
-from feitian_sim.experiments.answer.phases import Window, fault_windows
+from feitian_sim.experiments.answer.triggers import Window, fault_windows
 from feitian_sim.kernel.metric import Tables
 
 

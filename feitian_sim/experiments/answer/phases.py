@@ -8,21 +8,18 @@ phases. A run with many faults has no phases; its recovery times are in the summ
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Any
+from collections.abc import Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
+from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
 from feitian_sim.pangu.metrics.recovery import list_detections_s
 
 #: A run with more faults than this has no phases.
 _STORY_FAULTS = 4
-#: Instantaneous faults whose end, the replacement, comes later: without a replacement they have no window.
-_MOMENTARY = ("disk-fail",)
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,37 +28,6 @@ class Phase:
 
     name: str
     time_s: float
-
-
-@dataclass(frozen=True, slots=True)
-class Window:
-    """A fault and how long it lasted; ``end_s`` equals ``start_s`` for an instantaneous fault."""
-
-    kind: str
-    target: str
-    start_s: float
-    end_s: float
-    #: Whether it had not ended when the run did.
-    is_permanent: bool = field(default=False, compare=False)
-
-
-def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
-    """Every fault of the run in order of its start."""
-    started = run.columns("faults.started")
-    ended = run.columns("faults.ended")
-    ends: dict[tuple[str, str], list[float]] = {}
-    for fault, target, time_s in _rows(ended, "fault", "target", "time_s"):
-        ends.setdefault((str(fault), str(target)), []).append(float(time_s))
-    windows = []
-    for fault, kind, target, time_s in _rows(started, "fault", "kind", "target", "time_s"):
-        start_s = float(time_s)
-        ends_s = ends.get((str(fault), str(target)), [])
-        first = bisect_left(ends_s, start_s)
-        lasting = start_s if str(kind) in _MOMENTARY else duration_s
-        has_ended = first < len(ends_s)
-        end_s = ends_s[first] if has_ended else lasting
-        windows.append(Window(str(kind), str(target), start_s, end_s, is_permanent=not has_ended and end_s > start_s))
-    return tuple(windows)
 
 
 def phases(run: Tables, duration_s: float) -> tuple[Phase, ...]:
@@ -134,7 +100,3 @@ def _first(run: Tables, kinds: Sequence[str], column: str, after_s: float, until
 def _find_earliest_s(times_s: Column, after_s: float, until_s: float) -> float | None:
     within = times_s[(times_s >= after_s) & (times_s <= until_s)]
     return float(within.min()) if len(within) else None
-
-
-def _rows(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
-    return list(zip(*(columns[name].tolist() for name in names), strict=True)) if columns else []
