@@ -139,12 +139,19 @@ class Timeline:
 def join_periods(system: str, state: str, effect: Effect, intervals: Iterable[Interval]) -> list[Period]:
     """Return the periods of one state in order of time. Intervals join only where they overlap or touch.
 
-    An interval that had not ended when the run did ends at infinity.
+    An interval that had not ended when the run did ends at infinity. Times are rounded to the nanoseconds of the clock,
+    so that one that was calculated equals the recorded time of the same instant.
     """
+    intervals = ((round(float(start_s), 9), round(float(end_s), 9)) for start_s, end_s in intervals)
     return [
         Period(system=system, state=state, effect=effect, start_s=start_s, end_s=None if math.isinf(end_s) else end_s)
         for start_s, end_s in merged(intervals)
     ]
+
+
+def find_first_cut_s(trigger_starts_s: Iterable[float], warmup_s: float) -> float:
+    """Return the start of the first segment: the end of the warm-up, or 0 if a trigger starts before that."""
+    return 0.0 if any(start_s < warmup_s for start_s in trigger_starts_s) else warmup_s
 
 
 def divide(
@@ -156,7 +163,7 @@ def divide(
     during the warm-up. Segments are never merged or dropped, however short.
     """
     cutting = [period for period in periods if period.effect in CUTTING_EFFECTS and period.end_s != period.start_s]
-    first_s = 0.0 if any(trigger.start_s < warmup_s for trigger in triggers) else warmup_s
+    first_s = find_first_cut_s((trigger.start_s for trigger in triggers), warmup_s)
     if first_s >= duration_s:
         return ()
     times_s = [time_s for trigger in triggers for time_s in (trigger.start_s, trigger.end_s)]

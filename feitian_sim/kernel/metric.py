@@ -490,16 +490,24 @@ def lasted(
 
 
 def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
-    """Return the seconds of each failover: from a leader's end until a newer leader serves or the run ends.
+    """Return the seconds of each of :func:`list_failovers`; None if no leader ever served or stopped."""
+    if not tables.count(stopped) and not tables.count(ready):
+        return None
+    start_s, end_s = np.array(list_failovers(stopped, ready, tables, service), dtype=np.float64).reshape(-1, 2).T
+    has_ended = np.isfinite(end_s)
+    return Durations((end_s - start_s)[has_ended], tables.duration_s - start_s[~has_ended])
+
+
+def list_failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> list[tuple[float, float]]:
+    """Return the start and end of each failover: from a leader's end until a newer leader serves, or else infinity.
 
     ``stopped`` and ``ready`` are fact kinds with an ``epoch``. A leader that stops before it serves does not end the
     failover. ``service``: the name under which the leader is elected through Nuwa. If it is given, the failover of a
-    paused or cut-off leader counts from that fault, not from when the leader noticed. Returns None if no leader ever
-    served or stopped.
+    paused or cut-off leader counts from that fault, not from when the leader noticed.
     """
     ends, starts = tables.columns(stopped), tables.columns(ready)
     if not ends and not starts:
-        return None
+        return []
     over: dict[float, float] = {}
     for time_s, epoch in sorted(zip(ends["time_s"].tolist(), ends["epoch"].tolist(), strict=True)) if ends else ():
         later = starts["time_s"][starts["epoch"] > epoch] if starts else _none()
@@ -513,9 +521,7 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
         later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _none()
         served_s = float(np.min(later)) if len(later) else math.inf
         over[served_s] = min(start_s, over.get(served_s, math.inf))
-    vacant_s = over.pop(math.inf, None)
-    found = np.array([served_s - time_s for served_s, time_s in over.items()], dtype=np.float64)
-    return Durations(found, _none() if vacant_s is None else np.array([tables.duration_s - vacant_s]))
+    return [(start_s, served_s) for served_s, start_s in over.items()]
 
 
 def without_kind(name: str) -> str:

@@ -66,6 +66,7 @@ PANGU = Subsystem(
     quorums=("pangu.master",),
     decisions=lambda tables: describe_log_catch_ups("pangu.masters", tables),
     health=lambda cell: cell.inspect_health(),
+    periods="feitian_sim.pangu.metrics.periods:list_periods",
     diagnose="feitian_sim.pangu.diagnostics:diagnose",
     choices=(
         Choice(

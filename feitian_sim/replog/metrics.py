@@ -2,15 +2,26 @@
 
 from __future__ import annotations
 
+import math
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted
+from feitian_sim.kernel.intervals import Interval
+from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted, rows
 
 
 def elections(tables: Tables) -> Measured:
     """Count the leader elections, excluding the first election of each log."""
     groups = tables.column("replog.leader_elected", "group").astype(str)
     return float(len(groups) - len(np.unique(groups)))
+
+
+def list_leaderless(tables: Tables, group: str) -> list[Interval]:
+    """Return the intervals that ``replog.leaderless_s`` measures, of one log."""
+    ended = rows(tables.columns("replog.leader_absent"), group=group)
+    unfinished = rows(tables.columns("run.unfinished"), ends_as="replog.leader_absent", what=group)
+    intervals = list(zip(ended.get("start_s", ()), ended.get("time_s", ()), strict=True))
+    return intervals + [(start_s, math.inf) for start_s in unfinished.get("start_s", ())]
 
 
 METRICS: tuple[Metric, ...] = (

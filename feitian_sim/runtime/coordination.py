@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.incident import Effect, join_periods
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS
@@ -136,6 +137,9 @@ NUWA = Subsystem(
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     is_failure="feitian_sim.nuwa.metrics:is_failure",
     load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
+    periods=lambda tables: join_periods(
+        "nuwa", "no leader", Effect.LEADERLESS, log_metrics.list_leaderless(tables, "nuwa")
+    ),
     diagnose=_diagnose,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,

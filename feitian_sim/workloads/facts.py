@@ -76,6 +76,19 @@ class LoadStopping(Fact):
     from_ns: int
 
 
+@fact("workloads.crowd", canonical=False)
+class Crowd(Fact):
+    """At the end of a run: a crowd raised a load to ``factor`` times its rate. The times include its ramps.
+
+    They are limited to the load's own start and stop. ``end_ns`` may lie after the end of the run.
+    """
+
+    load: str
+    factor: float
+    start_ns: int
+    end_ns: int
+
+
 @fact("workloads.trigger", canonical=False)
 class Trigger(Fact):
     """At the end of a run, for each load: the span from the start of the first fault or surge to the end of the last.

@@ -2,19 +2,38 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from dataclasses import dataclass, field
+from collections import defaultdict, deque
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from math import inf
+from operator import attrgetter
+from types import SimpleNamespace
 
 from feitian_sim.kernel.incident import Effect, Trigger
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.runtime import trigger_times
+from feitian_sim.runtime.decisions import iterate_facts
 
 #: Instantaneous faults whose end, the replacement, comes later: without a replacement they have no window.
 _MOMENTARY = ("disk-fail",)
+_MAX_NAMES = 3
+#: The common faults and the operations in plain words, with one target and with several.
+_PHRASES = {
+    "rack-power-loss": ("rack {} loses power", "racks {} lose power"),
+    "machine-crash": ("machine {} crashes and is down", "machines {} crash and are down"),
+    "machine-loss": ("machine {} is lost with its data", "machines {} are lost with their data"),
+    "disk-fail": ("disk {} fails", "disks {} fail"),
+    "add": ("machine {} is added", "machines {} are added"),
+    "drain": ("a drain of machine {} starts", "a drain of machines {} starts"),
+    "decommission": ("a decommission of machine {} starts", "a decommission of machines {} starts"),
+}
+_UNFINISHED = "does not finish in this run"
 
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """A fault and how long it lasted; ``end_s`` equals ``start_s`` for an instantaneous fault."""
+    """A fault on one target and how long it lasted; ``end_s`` equals ``start_s`` for an instantaneous fault."""
 
     kind: str
     target: str
@@ -22,35 +41,113 @@ class Window:
     end_s: float
     #: Whether it had not ended when the run did.
     is_permanent: bool = field(default=False, compare=False)
+    #: Its entry in the scenario.
+    fault: str = field(default="", compare=False)
 
 
 def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
-    """Every fault of the run in order of its start."""
-    ends: dict[tuple[str, str], list[float]] = {}
-    for fault, target, time_s in run.rows("faults.ended", "fault", "target", "time_s"):
-        ends.setdefault((str(fault), str(target)), []).append(float(time_s))
+    """Every fault of the run in order of its start. Injections of one fault that overlap on a target end in order."""
+    ends_s: defaultdict[tuple[str, str], deque[float]] = defaultdict(deque)
+    for ended in iterate_facts(run, "faults.ended"):
+        ends_s[ended.fault, ended.target].append(ended.time_s)
     windows = []
-    for fault, kind, target, time_s in run.rows("faults.started", "fault", "kind", "target", "time_s"):
-        start_s = float(time_s)
-        ends_s = ends.get((str(fault), str(target)), [])
-        first = bisect_left(ends_s, start_s)
-        lasting = start_s if str(kind) in _MOMENTARY else duration_s
-        has_ended = first < len(ends_s)
-        end_s = ends_s[first] if has_ended else lasting
-        windows.append(Window(str(kind), str(target), start_s, end_s, is_permanent=not has_ended and end_s > start_s))
+    for started in _iterate_starts(run, trigger_times.FAULT_STARTED):
+        own_ends_s = ends_s[started.fault, started.target]
+        is_permanent = not own_ends_s and started.kind not in _MOMENTARY
+        end_s = duration_s if is_permanent else started.start_s
+        if own_ends_s:
+            end_s = own_ends_s.popleft()
+        windows.append(Window(started.kind, started.target, started.start_s, end_s, is_permanent, started.fault))
     return tuple(windows)
 
 
 def list_triggers(run: Tables) -> tuple[Trigger, ...]:
-    """Return the triggers in order of their starts."""
-    return tuple(
-        Trigger(
-            number=number,
-            effect=Effect.FAULT,
-            kind=window.kind,
-            text=f"the fault {window.kind} hits {window.target}",
-            start_s=window.start_s,
-            end_s=None if window.is_permanent else window.end_s,
-        )
-        for number, window in enumerate(fault_windows(run, run.duration_s), start=1)
-    )
+    """Return the triggers in order of their starts. A fault or an operation is one with all its targets at an instant."""
+    triggers = [*_list_faults(run), *_list_operations(run), *_list_rollouts(run), *_list_crowds(run)]
+    triggers.sort(key=attrgetter("start_s"))
+    return tuple(replace(trigger, number=number) for number, trigger in enumerate(triggers, start=1))
+
+
+def _iterate_starts(run: Tables, kind: str) -> Iterator[SimpleNamespace]:
+    starts = Tables(lambda _: trigger_times.read_trigger_facts(run, kind), duration_s=run.duration_s)
+    return iterate_facts(starts, kind)
+
+
+def _create_trigger(effect: Effect, kind: str, text: str, start_s: float, end_s: float) -> Trigger:
+    """Return a trigger without its number. ``end_s`` is infinity if it has not ended."""
+    return Trigger(number=0, effect=effect, kind=kind, text=text, start_s=start_s, end_s=None if end_s == inf else end_s)
+
+
+def _describe(kind: str, targets: Sequence[str]) -> str:
+    names = list(dict.fromkeys(targets))
+    subject = ", ".join(names[:_MAX_NAMES]) or "the cluster"
+    if len(names) > _MAX_NAMES:
+        subject += f" and {len(names) - _MAX_NAMES:,} more"
+    return _PHRASES[kind][len(names) > 1].format(subject) if kind in _PHRASES else f"the fault {kind} hits {subject}"
+
+
+def _list_faults(run: Tables) -> Iterator[Trigger]:
+    injections: defaultdict[tuple[str, str, float], list[Window]] = defaultdict(list)
+    for window in fault_windows(run, inf):
+        injections[window.fault, window.kind, window.start_s].append(window)
+    for (_, kind, start_s), windows in injections.items():
+        text = _describe(kind, [window.target for window in windows])
+        end_s = max(window.end_s for window in windows)
+        qualifier = "up to " if any(window.end_s < end_s for window in windows) else ""
+        if start_s < end_s < inf:
+            text += f" for {qualifier}{format_seconds(end_s - start_s)}"
+        elif end_s == inf and kind != "machine-loss":
+            text += f" for {qualifier}the rest of the run"
+        yield _create_trigger(Effect.FAULT, kind, text, start_s, end_s)
+
+
+def _list_operations(run: Tables) -> Iterator[Trigger]:
+    orders: defaultdict[tuple[str, str, float], list[str]] = defaultdict(list)
+    for request in _iterate_starts(run, trigger_times.OPERATION_REQUESTED):
+        orders[request.operation, request.action, request.start_s].append(request.machine)
+    for (_, action, start_s), machines in orders.items():
+        text = _describe(action, machines)
+        end_s = start_s if action == "add" else max(_find_drain_end_s(run, machine, start_s) for machine in machines)
+        if end_s > start_s:
+            text += f", which {_UNFINISHED if end_s == inf else f'ends after {format_seconds(end_s - start_s)}'}"
+        yield _create_trigger(Effect.OPERATION, action, text, start_s, end_s)
+
+
+def _find_drain_end_s(run: Tables, machine: str, start_s: float) -> float:
+    """Return when a machine was drained, or added again before that; ``start_s`` if Pangu had nothing to do for it."""
+
+    def find_next_s(kind: str, **values: object) -> float:
+        times_s = rows(run.columns(kind), **values).get("time_s", ())
+        return float(next((time_s for time_s in times_s if time_s >= start_s), inf))
+
+    added_s = find_next_s(trigger_times.OPERATION_REQUESTED, machine=machine, action="add")
+    drained_s = find_next_s("pangu.drained", server=machine)
+    started_s = min(drained_s, find_next_s("pangu.drain_started", server=machine))
+    return min(drained_s, added_s) if started_s < added_s else start_s
+
+
+def _list_rollouts(run: Tables) -> Iterator[Trigger]:
+    def describe(versions: str, outcome: str) -> str:
+        modules = versions.split(", ")
+        return f"a rollout of {f'{len(modules)} modules' if modules[1:] else versions} {outcome}"
+
+    ends = {ended.rollout: ended for ended in iterate_facts(run, "dayu.rollout_ended")}
+    for started in _iterate_starts(run, trigger_times.ROLLOUT_STARTED):
+        outcome = _UNFINISHED
+        end_s = inf
+        if ended := ends.get(started.rollout):
+            end_s = ended.time_s
+            outcome = f"is {ended.outcome.replace('-', ' ')} after {format_seconds(end_s - started.start_s)}"
+        text = describe(started.versions, f"starts, which {outcome}")
+        yield _create_trigger(Effect.ROLLOUT, "rollout", text, started.start_s, end_s)
+    for rejected in _iterate_starts(run, trigger_times.ROLLOUT_REJECTED):
+        text = describe(rejected.versions, "is rejected")
+        yield _create_trigger(Effect.ROLLOUT, "rollout", text, rejected.start_s, rejected.start_s)
+
+
+def _list_crowds(run: Tables) -> Iterator[Trigger]:
+    for crowd in _iterate_starts(run, trigger_times.CROWD):
+        end_s = crowd.end_s if crowd.end_s <= run.duration_s else inf
+        length = "the rest of the run" if end_s == inf else format_seconds(end_s - crowd.start_s)
+        text = f'a crowd raises the load "{crowd.load}" to {crowd.factor:g} times its rate for {length}'
+        yield _create_trigger(Effect.CROWD, "crowd", text, crowd.start_s, end_s)

@@ -8,19 +8,35 @@ from __future__ import annotations
 
 import numpy as np
 
+from feitian_sim.kernel.intervals import merged
 from feitian_sim.kernel.metric import AtLeast, Column, Tables, rows
-from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, RepairConditions, ServerDead, Survival
+from feitian_sim.pangu.facts import (
+    REPAIR,
+    AtRisk,
+    MasterReady,
+    Repair,
+    RepairConditions,
+    ServerDead,
+    ServerReturned,
+    Survival,
+)
+from feitian_sim.runtime.decisions import iterate_facts
 
 #: The facts by which a master detects a loss.
 DETECTIONS = (ServerDead.kind, "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
 
 
+def find_positive_s(tables: Tables, kind: str, since: str, count: str) -> Column:
+    """Return the periods in which the column ``count`` of a series is above 0. A value holds from its ``since`` on."""
+    times_s = np.append(tables.column(kind, since), np.inf)
+    is_positive = np.r_[False, tables.column(kind, count) > 0, False]
+    periods_s: Column = times_s[np.diff(is_positive)].reshape(-1, 2)
+    return periods_s
+
+
 def find_risk_periods_s(tables: Tables) -> Column:
     """Return the periods in which some chunk or stripe was below full redundancy."""
-    times_s = np.append(tables.column(AtRisk.kind, "since_s"), np.inf)
-    is_at_risk = np.r_[False, tables.column(AtRisk.kind, "groups") > 0, False]
-    periods_s: Column = times_s[np.diff(is_at_risk)].reshape(-1, 2)
-    return periods_s
+    return find_positive_s(tables, AtRisk.kind, "since_s", "groups")
 
 
 def list_detections_s(tables: Tables, kinds: tuple[str, ...] = DETECTIONS) -> Column:
@@ -54,6 +70,22 @@ def find_copy_periods_s(tables: Tables) -> Column:
     return _find_periods_s(tables, delay_s=tables.last(RepairConditions.kind, "delay_s") or 0.0)
 
 
+def find_delay_periods_s(tables: Tables) -> Column:
+    """Return the periods in which all known repairs wait for ``pangu.repair.delay``, also if their server returns."""
+    delay_s = tables.last(RepairConditions.kind, "delay_s")
+    if not delay_s:
+        return np.zeros((0, 2))
+    waits = find_repair_periods_s(tables).tolist()
+    for dead in iterate_facts(tables, ServerDead.kind):
+        returns_s = rows(tables.columns(ServerReturned.kind), server=dead.server).get("time_s", np.zeros(0))
+        end_s = min(dead.time_s + delay_s, _find_next_s(returns_s, np.array([dead.time_s]))[0])
+        if dead.replicas:
+            waits.append([dead.time_s, end_s if end_s <= tables.duration_s else np.inf])
+    waits_s = np.array(merged(map(tuple, waits))).reshape(-1, 2)
+    idle_s = np.r_[-np.inf, find_copy_periods_s(tables).ravel(), np.inf].reshape(-1, 2)
+    return _intersect(_intersect(waits_s, idle_s), find_risk_periods_s(tables))
+
+
 def _find_periods_s(tables: Tables, delay_s: float) -> Column:
     """Return the periods in which a repair runs, or has waited for more than ``delay_s`` since its detection.
 
@@ -76,7 +108,8 @@ def _find_periods_s(tables: Tables, delay_s: float) -> Column:
     has_failover = _find_next_s(tables.column(MasterReady.kind, "time_s"), idle_since_s) <= due_s
     is_first = (due_s > idle_since_s) & ~(has_failover & (at_risk_since_s < idle_since_s))
     detected_s = _find_next_s(list_detections_s(tables), np.maximum(at_risk_since_s, idle_since_s))
-    return np.column_stack([np.minimum(detected_s + delay_s, due_s)[is_first], ended_s[np.r_[is_first[1:], True]]])
+    starts_s = np.minimum(detected_s + delay_s, due_s)[is_first]
+    return np.column_stack([[round(start_s, 9) for start_s in starts_s.tolist()], ended_s[np.r_[is_first[1:], True]]])
 
 
 def _sum_periods_s(periods_s: Column, tables: Tables) -> float:

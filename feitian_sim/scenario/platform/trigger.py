@@ -1,4 +1,4 @@
-"""Finds the trigger of a finished run, from which the recovery of goodput is measured."""
+"""Finds the crowds of a finished run, and the trigger from which the recovery of goodput is measured."""
 
 from __future__ import annotations
 
@@ -10,8 +10,18 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.custom import is_controller
-from feitian_sim.workloads.facts import Trigger
+from feitian_sim.workloads.facts import Crowd, Trigger
 from feitian_sim.workloads.paced_config import PacedLoad, ShapedLoad
+
+
+def list_crowds(loads: Sequence[Any], duration_ns: int) -> Iterator[Crowd]:
+    """Yield a fact for each crowd that met its load before the end of the run."""
+    for name, load in zip(load_names(loads), loads, strict=True):
+        for crowd in load.crowds if isinstance(load, ShapedLoad) else ():
+            start_ns = max(crowd.at, load.start)
+            end_ns = crowd.end_ns if load.stop is None else min(crowd.end_ns, load.stop)
+            if start_ns < min(end_ns, duration_ns):
+                yield Crowd(name, crowd.factor, start_ns, end_ns)
 
 
 def trigger_facts(loads: Sequence[Any], tables: Tables) -> list[Trigger]:

@@ -83,7 +83,7 @@ from feitian_sim.scenario.platform.early_stop import early_stop_for
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.preload import preload_options
-from feitian_sim.scenario.platform.trigger import trigger_facts
+from feitian_sim.scenario.platform.trigger import list_crowds, trigger_facts
 from feitian_sim.scenario.platform.warmup import (
     detect_warmup_s,
     find_busy_start_ns,
@@ -133,7 +133,13 @@ class RunResult:
     def _diagnose(self) -> Iterator[Diagnostic]:
         scenario = self.loaded.scenario
         tables = self.tables
-        run = MeasuredRun(scenario=scenario, values=self.metrics, tables=tables, create_policy=self.loaded.create_policy)
+        run = MeasuredRun(
+            scenario=scenario,
+            values=self.metrics,
+            tables=tables,
+            create_policy=self.loaded.create_policy,
+            list_machines=lambda role: roles(scenario).get(role, ()),
+        )
         yield from diagnose_sample(tables)
         yield from self.left_out
         if self.ended_because:
@@ -502,6 +508,8 @@ class Platform:
         for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
             if getattr(load, "is_closed", False):
                 self.sim.emit(LoadClosed(name))
+        for crowd in list_crowds(scenario.load, self.sim.now):
+            self.sim.emit(crowd)
         tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
         if violation is not None:
             # Rates need a window of positive length, however early the run was stopped.
