@@ -108,12 +108,16 @@ class Results(_Plotted, reader.Results):
         return {} if self.manifest.get("status") == "interrupted" else self.document
 
     @property
+    def triggers(self) -> pd.DataFrame:
+        """The faults, operations, rollouts and crowds of the first run, with the numbers that ``segments`` uses."""
+        columns = ["number", "kind", "text", "start_s", "end_s"]
+        return pd.DataFrame(map(asdict, self._findings.timeline.triggers), columns=columns)
+
+    @property
     def timeline(self) -> pd.DataFrame:
-        """The incident of the first run, a row per step: ``layer``, ``what``, ``start_s``, ``end_s``, ``event``."""
-        columns = ["layer", "what", "start_s", "end_s", "event"]
-        return pd.DataFrame(
-            [[getattr(link, name) for name in columns] for link in self._findings.timeline], columns=columns
-        )
+        """The periods of the first run: ``system``, ``state``, ``start_s``, and ``end_s`` unless it had not ended."""
+        periods = sorted(self._findings.timeline.periods, key=lambda period: period.start_s)
+        return pd.DataFrame(map(asdict, periods), columns=["system", "state", "start_s", "end_s"])
 
     @property
     def decisions(self) -> pd.DataFrame:

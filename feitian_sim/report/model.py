@@ -64,6 +64,9 @@ class Table:
     #: A line above the table, and one below it.
     title: str = ""
     legend: str = ""
+    #: On the screen: whether it is indented even without a title, and whether no blank line comes before it.
+    is_indented: bool = False
+    is_continuation: bool = False
 
     @property
     def metrics(self) -> list[str]:

@@ -12,6 +12,7 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
 from feitian_sim.report.model import Priority, Row, Section, Table
 from feitian_sim.report.run_data import Quantity, RunData
+from feitian_sim.report.run_outcomes import describe_outcome
 
 INTERVAL_LEGEND = "Values are means over the runs, with the 95 % confidence interval in parentheses."
 
@@ -76,13 +77,6 @@ def _tabulate_traces(run: Tables) -> Table:
 
 
 def _tabulate_rollout(rollout: RolloutHistory, scope: str) -> Table:
-    if rollout.paused_s is not None:
-        outcome = f"paused since {format_seconds(rollout.paused_s)}"
-    elif rollout.ended_s is None:
-        outcome = "in progress at the end of the run"
-    else:
-        outcome = f"{rollout.outcome.replace('-', ' ')} after {format_seconds(rollout.ended_s - rollout.started_s)}"
-    reason = f", because of {rollout.reason}" if rollout.reason else ""
     steps = [list(batches) for _, batches in groupby(rollout.batches, attrgetter("role", "version", "is_rollback"))]
     starts = format_row([batches[0].ordered_s for batches in steps], "s")
     durations = format_row(list(map(_measure_step_s, steps)), "s")
@@ -91,7 +85,7 @@ def _tabulate_rollout(rollout: RolloutHistory, scope: str) -> Table:
         counts = str(reached(batches)), str(len(batches))
         rows.append(Row((batches[0].role, batches[0].version, *counts, start, duration, _describe_gates(batches))))
     return Table(
-        title=f"Rollout of {rollout.what}{scope}: {outcome}{reason}",
+        title=f"Rollout of {rollout.what}{scope}: {describe_outcome(rollout)}",
         columns=("role", "version", "processes", "batches", "at", "took", "gates"),
         rows=rows,
         numeric=(2, 3, 4, 5),

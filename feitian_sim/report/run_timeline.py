@@ -1,75 +1,105 @@
-"""The timeline in the report of a run: what each system did, in order of time."""
+"""The timeline in the report of a run: its triggers, the periods that its systems report, and their decisions."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
-from math import inf, isclose
-from operator import attrgetter
+from collections.abc import Sequence
+from math import fsum
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.answer.text import get_system_title
-from feitian_sim.experiments.answer.timeline import Link
-from feitian_sim.kernel.incident import Effect
+from feitian_sim.experiments.answer.text import get_system_name, get_system_title
+from feitian_sim.kernel.incident import Period, Trigger
 from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.number_format import format_row, format_seconds
-from feitian_sim.report.model import Priority, Row, Section, Table, Text
-
-#: Times within this share of each other look the same in three digits.
-SAME_TIME = 0.005
+from feitian_sim.kernel.number_format import counted, format_number, format_row, format_seconds
+from feitian_sim.report.model import Priority, Row, Table
 
 
-@dataclass(frozen=True, slots=True)
-class _Entry:
-    system: str
-    event: str
-    start_s: float
-    end_s: float | None
-    metrics: tuple[str, ...] = ()
-
-
-def describe_timeline(answer: Answer, duration_s: float, *, scope: str = "", stated: Collection[str] = ()) -> Section:
-    """Return the trigger, its effects and the decisions of the systems.
-
-    ``scope`` is `` in run 0`` or empty. An effect is left out if the values that it stands for are ``stated`` already.
-    """
-    title = f"What the systems did{scope}:"
-    origin_s = 0.0
-    if answer.timeline:
-        origin_s = answer.timeline[0].start_s
-        title = f"At {format_seconds(origin_s)}{scope}, {answer.timeline[0].event}."
-    effects = [
-        link for link in answer.timeline[1:] if not link.metrics or any(name not in stated for name in link.metrics)
+def describe_timeline(answer: Answer, scope: str = "") -> list[Table]:
+    """Return the tables of the triggers, the periods and the decisions. ``scope`` is `` in run 0`` or empty."""
+    triggers = answer.timeline.triggers
+    lines = _count_triggers(triggers) if answer.has_many_segments else list(map(_describe_trigger, triggers))
+    title = f"What happened{scope}:" if scope else ""
+    return [
+        Table(title=title, columns=("",), rows=[Row([line]) for line in lines], is_indented=True),
+        _tabulate_periods(answer, title="" if triggers else title),
+        _tabulate_decisions(answer, scope),
     ]
-    entries = _list_entries(effects, origin_s)
-    for decision in answer.decisions:
-        if decision.start_s is not None:
-            entries.append(_Entry(get_system_title(decision.subsystem), decision.text, decision.start_s, decision.end_s))
-    if not entries:
-        return Text(sentences=[title] if answer.timeline else [])
-    entries.sort(key=attrgetter("start_s"))
-    if entries[0].start_s < origin_s:
-        origin_s = 0.0
-    digits = 1 if entries[-1].start_s - origin_s >= 1 else 3
+
+
+def format_times(times_s: Sequence[float]) -> list[str]:
+    """Format a column of times in one unit, but for those below a second, which would force a small unit on all."""
+    texts = format_row([time_s if time_s >= 1 else None for time_s in times_s], "s")
+    return [text if time_s >= 1 else format_seconds(time_s) for text, time_s in zip(texts, times_s, strict=True)]
+
+
+def _describe_trigger(trigger: Trigger) -> str:
+    return f"#{trigger.number}  At {format_seconds(trigger.start_s)}, {trigger.text}."
+
+
+def _count_triggers(triggers: Sequence[Trigger]) -> list[str]:
+    by_kind: dict[str, list[Trigger]] = {}
+    for trigger in triggers:
+        by_kind.setdefault(trigger.kind, []).append(trigger)
+    return [
+        f"{kind}: {counted(len(own), 'time')}, {'first ' if own[1:] else ''}at {format_seconds(own[0].start_s)}."
+        for kind, own in by_kind.items()
+    ]
+
+
+def _tabulate_periods(answer: Answer, title: str) -> Table:
+    by_state: dict[tuple[str, str], list[Period]] = {}
+    # Of states that start together, that of the highest layer comes first.
+    for period in sorted(reversed(answer.timeline.periods), key=lambda period: period.start_s):
+        by_state.setdefault((period.system, period.state), []).append(period)
+    totals_s = []
+    maxima_s = []
+    for periods in by_state.values():
+        lengths_s = [_measure_s(period.start_s, period.end_s, answer.duration_s) for period in periods]
+        bound = AtLeast if any(period.end_s is None for period in periods) else float
+        totals_s.append(bound(fsum(lengths_s)))
+        maxima_s.append(bound(max(lengths_s)))
     columns = {
-        "after" if origin_s else "at": format_row([round(entry.start_s - origin_s, digits) for entry in entries], "s")
+        "first at": format_times([periods[0].start_s for periods in by_state.values()]),
+        "times": [format_number(len(periods)) for periods in by_state.values()],
+        "in all": _format_lengths(totals_s),
+        "longest": _format_lengths(maxima_s),
     }
-    lengths_s = [
-        AtLeast(duration_s - entry.start_s) if entry.end_s is None else entry.end_s - entry.start_s for entry in entries
-    ]
-    if any(lengths_s):
-        columns["for"] = [
-            text if length_s else "" for text, length_s in zip(format_row(lengths_s, "s"), lengths_s, strict=True)
-        ]
     return Table(
         title=title,
+        columns=["", *columns],
+        rows=[
+            Row([f"{get_system_name(system)}: {state}", *cells])
+            for (system, state), *cells in zip(by_state, *columns.values(), strict=True)
+        ],
+        numeric=range(1, len(columns) + 1),
+        is_indented=True,
+        is_continuation=bool(answer.timeline.triggers),
+    )
+
+
+def _measure_s(start_s: float, end_s: float | None, duration_s: float) -> float:
+    return AtLeast(duration_s - start_s) if end_s is None else end_s - start_s
+
+
+def _format_lengths(lengths_s: Sequence[float]) -> list[str]:
+    """Format a column of durations. That of an instant is blank."""
+    return [text if length_s else "" for text, length_s in zip(format_times(lengths_s), lengths_s, strict=True)]
+
+
+def _tabulate_decisions(answer: Answer, scope: str) -> Table:
+    timed = [(decision.start_s, decision) for decision in answer.decisions if decision.start_s is not None]
+    timed.sort(key=lambda entry: entry[0])
+    columns = {"at": format_times([round(start_s, 3) for start_s, _ in timed])}
+    lengths_s = [_measure_s(start_s, decision.end_s, answer.duration_s) for start_s, decision in timed]
+    if any(lengths_s):
+        columns["for"] = _format_lengths(lengths_s)
+    return Table(
+        title=f"What the systems did{scope}:",
         columns=[*columns, "system", "event"],
         rows=[
-            Row([*times, entry.system, entry.event], entry.metrics)
-            for entry, *times in zip(entries, *columns.values(), strict=True)
+            Row([*times, get_system_title(decision.subsystem), decision.text])
+            for (_, decision), *times in zip(timed, *columns.values(), strict=True)
         ],
         numeric=range(len(columns)),
-        legend="A time with > had not ended when the run did." if any(entry.end_s is None for entry in entries) else "",
     )
 
 
@@ -82,36 +112,3 @@ def describe_other_decisions(answer: Answer, scope: str) -> Table:
         rows=[Row((get_system_title(decision.subsystem), decision.text)) for decision in decisions],
         priority=Priority.DETAIL,
     )
-
-
-def _list_entries(links: Sequence[Link], origin_s: float) -> list[_Entry]:
-    """Return an entry for each link. A detection stands at its end, and shares the entry of an immediate reaction."""
-    entries: list[_Entry] = []
-    # The index of each layer's latest detection that has no reaction yet.
-    detections: dict[str, int] = {}
-    for link in links:
-        system = f'Load "{link.load}"' if link.load else get_system_title(link.layer)
-        entry = _Entry(system, link.event, link.start_s, link.end_s, link.metrics)
-        index = detections.get(link.layer)
-        if link.effect is Effect.DETECTION and link.end_s is not None:
-            detections[link.layer] = len(entries)
-            delay = f" {format_seconds(link.end_s - link.start_s)} after its fault" if link.start_s > origin_s else ""
-            entries.append(replace(entry, start_s=link.end_s, event=link.event + delay))
-        elif (
-            index is not None
-            and isclose(entries[index].start_s - origin_s, link.start_s - origin_s, rel_tol=SAME_TIME)
-            and not _spans_detection(link, links)
-        ):
-            entries[index] = replace(entry, event=f"{entries[index].event}, and {link.event}")
-            del detections[link.layer]
-        else:
-            entries.append(entry)
-    return entries
-
-
-def _spans_detection(link: Link, links: Sequence[Link]) -> bool:
-    """Whether the layer of a reaction detects another fault meanwhile, so that it reacts to both."""
-    detections_s = [
-        other.end_s or inf for other in links if other.layer == link.layer and other.effect is Effect.DETECTION
-    ]
-    return any(link.start_s < time_s < (link.end_s or inf) for time_s in detections_s[1:])

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from itertools import groupby
 from pathlib import Path
 
@@ -11,25 +12,31 @@ from feitian_sim.experiments.results.utilisation import KeyValue, RunUtilisation
 from feitian_sim.report.model import Priority, Row, Section, Table, Text
 
 
-def describe_utilisation(run_folder: Path, scope: str = "") -> list[Section]:
+def describe_utilisation(run_folder: Path, scope: str = "", stated: Collection[str] = ()) -> list[Section]:
     """Return a section for each activity of a stored run. That of the load is optional beside a repair or move.
 
-    ``scope``: a phrase such as " in run 0", if there are other runs.
+    ``scope``: a phrase such as " in run 0", if there are other runs. The summary of an activity is left out if its
+    values are ``stated`` already.
     """
     utilisation = read_utilisation(run_folder)
     has_copies = any(activity.name != "load" for activity in utilisation.activities)
     sections = []
     for activity in utilisation.activities:
         priority = Priority.OPTIONAL if has_copies and activity.name == "load" else Priority.MAIN
-        sections.append(_describe_activity(activity, utilisation, priority, scope))
+        shown = replace(activity, summary="") if any(name in stated for name in activity.metrics) else activity
+        sections.append(_describe_activity(shown, utilisation, priority, scope))
     return sections
 
 
 def describe_shared_limit(run_folders: Sequence[Path]) -> str:
     """Return a sentence that names the limits which all these runs reached with the same settings; empty if none."""
+    utilisations = [read_utilisation(folder) for folder in run_folders]
+    waits = {_find_detection_settings(utilisation) for utilisation in utilisations}
+    if len(waits) == 1 and (detection := waits.pop()):
+        return f"{_append_settings('In all, most of the time at risk passed before repair could work', detection)}."
     shared: dict[tuple[str, str, tuple[KeyValue, ...]], str] | None = None
     labels = {}
-    for utilisation in map(read_utilisation, run_folders):
+    for utilisation in utilisations:
         reached = {}
         for activity in utilisation.activities:
             for usage in activity.usages:
@@ -47,6 +54,12 @@ def describe_shared_limit(run_folders: Sequence[Path]) -> str:
     limits = [text for (name, _, _), text in shared.items() if name == first_activity]
     noun = "limit" if len(limits) == 1 else "limits"
     return f"During {labels[first_activity]}, all reached the same {noun}, {', and '.join(limits)}."
+
+
+def _find_detection_settings(utilisation: RunUtilisation) -> tuple[KeyValue, ...]:
+    """Return the settings that kept repair from working for most of the time at risk; empty if none did."""
+    remarks = [remark for activity in utilisation.activities for remark in activity.remarks]
+    return utilisation.get_settings(key for remark in remarks if remark.name == "detection" for key in remark.keys)
 
 
 def _describe_activity(activity: Activity, utilisation: RunUtilisation, priority: Priority, scope: str) -> Section:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -11,45 +11,23 @@ from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
 from feitian_sim.experiments.answer.goals import main_values, value_names
-from feitian_sim.experiments.answer.load_phases import IncidentPhase, divide_incident, measure_phases
+from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
-from feitian_sim.experiments.answer.requests import WindowStats, window_stats
-from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
-from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
 from feitian_sim.experiments.results.fact_lookup import FactLookup
+from feitian_sim.kernel.incident import Timeline, divide
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
-from feitian_sim.runtime.overload_metrics import trigger_times_s
+from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.metrics import declared
-from feitian_sim.scenario.platform.requests import is_load_withheld, requests_of
-from feitian_sim.workloads.custom import is_controller
+from feitian_sim.scenario.platform.requests import requests_of
 
+#: With more segments, a report counts the triggers by kind, and has one row for each load.
+MAX_SEGMENTS = 16
 _MAX_HEADLINES = 4
 #: A run states it among its conditions, not among its results.
 _FILL = "pangu.fill_ratio"
-
-
-@dataclass(frozen=True, slots=True)
-class LoadResult:
-    """Request statistics of one load, before and during the incident.
-
-    Without an incident, ``during`` covers the whole run after the warm-up.
-    """
-
-    name: str
-    before: WindowStats | None
-    during: WindowStats | None
-    #: False for loads that record no single requests, such as packing or an attack.
-    has_requests: bool = True
-    #: Whether too few of its requests were simulated for any statistic.
-    is_withheld: bool = False
-    #: Its statistics in each of ``Answer.phases``; None where it was not active.
-    phases: tuple[WindowStats | None, ...] = ()
-    #: What one of its requests is called.
-    noun: str = "request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,9 +43,8 @@ class Answer:
     """The key findings of an experiment, shown at the top of its summary and report."""
 
     question: str = ""
-    timeline: tuple[Link, ...] = ()
-    #: Start and end of the incident; None without a fault or a planned change.
-    incident_s: tuple[float, float] | None = None
+    timeline: Timeline = field(default_factory=Timeline)
+    #: With more than ``MAX_SEGMENTS`` segments, only their totals. ``segments.csv`` has the rest.
     loads: tuple[LoadResult, ...] = ()
     headlines: tuple[Headline, ...] = ()
     #: The share of the raw disk capacity that Pangu uses; None without Pangu.
@@ -84,19 +61,28 @@ class Answer:
     violated_run: int | None = None
     #: What the subsystems decided in the first run.
     decisions: tuple[Decision, ...] = ()
-    #: The parts of the time from the start of the incident to the end of the first run.
-    phases: tuple[IncidentPhase, ...] = ()
     warmup_s: float = 0.0
+    duration_s: float = 0.0
+
+    @property
+    def has_many_segments(self) -> bool:
+        """Whether the segments are too many to be listed."""
+        return len(self.timeline.segments) > MAX_SEGMENTS
 
     def document(self) -> dict[str, Any]:
-        """Serialize the findings as the ``answer`` entry of summary.json."""
-        document: dict[str, Any] = TypeAdapter(Answer).dump_python(self, mode="json")
+        """Serialize the findings as the ``answer`` entry of summary.json, without the segments, which follow from it."""
+        document: dict[str, Any] = TypeAdapter(Answer).dump_python(self, mode="json", exclude={"timeline": {"segments"}})
         return document
 
     @staticmethod
     def from_document(document: Mapping[str, Any]) -> Answer:
         """The inverse of :meth:`document`. Raises ValueError for a document of another shape."""
-        return TypeAdapter(Answer).validate_python(document)
+        answer = TypeAdapter(Answer).validate_python(document)
+        timeline = answer.timeline
+        segments = divide(timeline.triggers, timeline.periods, answer.warmup_s, answer.duration_s)
+        if any(load.count and len(load.segments) != len(segments) <= MAX_SEGMENTS for load in answer.loads):
+            raise ValueError("the statistics of a load do not match the segments")
+        return replace(answer, timeline=replace(timeline, segments=segments))
 
 
 def answer_of(
@@ -106,51 +92,21 @@ def answer_of(
     scenario = loaded.scenario
     lookup = FactLookup(run_folder)
     ended, binned = [(entry.load, entry.kind) for entry in lookup.requests()], lookup.binned()
-    named = zip(load_names(scenario.load), scenario.load, strict=True)
-    ops = {name: getattr(load, "kind", "") for name, load in named if not is_controller(load)}
-    requests = {
-        name: requests_of(tables, name, [kind for load, kind in ended if load == name] or binned, scenario.used)
-        for name in ops
-    }
-    withheld = {name for name, op in ops.items() if is_load_withheld(shortfalls, name, op)}
-    without_tail = {name for name, op in ops.items() if name in withheld or is_tail_withheld(shortfalls, op)}
-    timed = {name: found for name, found in requests.items() if found is not None and name not in without_tail}
-    links = timeline(tables, timed, scenario.used)
-    has_incident = bool(links)
-    if find_shortfall(shortfalls, *COPY_TIMES) is not None:
-        # The timeline and the end of the incident would show how long the copies took.
-        links = ()
-    window = incident_window(tables, links)
-    phases = divide_incident(tables, links)
-    phase_starts_s = [start_s for phase in phases for start_s, _ in phase.spans_s]
-    nouns = {kind.name: kind.noun for kind in load_kinds(scenario.used)}
-    loads = []
-    for name, found in requests.items():
-        if name in withheld:
-            loads.append(LoadResult(name, None, None, is_withheld=True))
-            continue
-        if found is not None and found.weight is not None and (cuts_s := [*(window or ()), *trigger_times_s(tables)]):
-            found = requests_of(tables, name, binned, scenario.used, [*cuts_s, *phase_starts_s])
-        if found is None:
-            loads.append(LoadResult(name, None, None, has_requests=False))
-            continue
-        if window is None:
-            before, during = None, window_stats(found, tables.warmup_s, tables.duration_s)
-        else:
-            from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
-            before, during = window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window)
-        by_phase = measure_phases(found, phases)
-        if name in without_tail:
-            before, during = (stats and replace(stats, p99_s=None) for stats in (before, during))
-            by_phase = tuple(stats and replace(stats, p99_s=None) for stats in by_phase)
-        loads.append(LoadResult(name, before, during, phases=by_phase, noun=nouns.get(ops[name], "request")))
-    headlines = default_headlines(declared(scenario.used), values, after_incident=has_incident)
+    timeline = withhold_copy_times(build_timeline(tables, scenario.used), tables, shortfalls)
+
+    def find_requests(name: str) -> LoadRequests | None:
+        kinds = [kind for load, kind in ended if load == name] or binned
+        return requests_of(tables, name, kinds, scenario.used, timeline.cuts_s)
+
+    loads = measure_loads(scenario, tables, timeline, find_requests, shortfalls)
+    if len(timeline.segments) > MAX_SEGMENTS:
+        loads = tuple(replace(load, segments=()) for load in loads)
+    headlines = default_headlines(declared(scenario.used), values, after_incident=bool(timeline.triggers))
     names = value_names(scenario.show, loaded.metrics) or headlines
     return Answer(
         question=" ".join((scenario.question or "").split()),
-        timeline=links,
-        incident_s=window,
-        loads=tuple(loads),
+        timeline=timeline,
+        loads=loads,
         headlines=tuple(
             Headline(name, loaded.metrics.label(name, runs=scenario.runs))
             for name in names
@@ -162,8 +118,8 @@ def answer_of(
         load_metrics=tuple(name for name in list_load_values(scenario, ("p50", "p99", "max")) if name in values),
         has_loss=any(values.get(metric.id) for metric in declared(scenario.used) if metric.category == "loss"),
         decisions=collect_decisions(tables, scenario.used),
-        phases=phases,
         warmup_s=tables.warmup_s,
+        duration_s=tables.duration_s,
     )
 
 

@@ -31,6 +31,11 @@ if TYPE_CHECKING:
 
 #: The folders of the runs of ``feitian run``, and of its run without faults.
 BASE, BASELINE = "base", "baseline"
+SEGMENTS_FILE = "segments.csv"
+SEGMENT_COLUMNS = (
+    *("variant", "run", "load", "start_s", "end_s", "in_force"),
+    *("requests", "failed", "open", "answers_per_s", "p50_s", "p99_s", "max_s", "lower_bounds"),
+)
 
 
 class StudyFolder:
@@ -124,6 +129,18 @@ class StudyFolder:
                 keys = {} if is_single else {"variant": variant}
                 frames.append(pd.DataFrame({**keys, "run": int(folder.name.removeprefix("run=")), **read_columns(path)}))
         return pd.concat(frames, ignore_index=True)
+
+    @property
+    def segments(self) -> pd.DataFrame:
+        """The content of segments.csv: a row for each variant, run, load and segment; empty without requests."""
+        import pandas as pd
+
+        self._files.check_folder()
+        if not (path := confined(self.directory.absolute(), SEGMENTS_FILE)).is_file():
+            return pd.DataFrame(columns=list(SEGMENT_COLUMNS))
+        self._check_hash(path)
+        texts = dict.fromkeys(("variant", "load", "in_force", "lower_bounds"), str)
+        return pd.read_csv(path, converters=texts, float_precision="round_trip")
 
     def _check_hash(self, path: Path) -> None:
         about = self.manifest.get("files", {}).get(path.relative_to(self.directory.absolute()).as_posix())

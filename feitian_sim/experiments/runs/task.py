@@ -23,6 +23,7 @@ from feitian_sim.experiments.results.utilisation import write_utilisation
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, staged_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.segments import measure_segments, write_segments
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
@@ -174,8 +175,10 @@ def run_task(task: Task) -> Outcome:
                     may_refine=task.may_refine,
                 )
             utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
+            segments = measure_segments(loaded.scenario, done)
             with wrapping_os_errors(task.folder), deferred():
                 write_utilisation(make_folder(staged.parent, staged.name), utilisation)
+                write_segments(staged, segments)
                 if reads is not None:
                     fields = {format_field(type(model), name) for (_, name), model in reads.items()}
                     write_file(make_folder(staged), FIELDS_READ, "".join(f"{name}\n" for name in sorted(fields)))

@@ -16,6 +16,7 @@ from pydantic import BaseModel, ConfigDict, Field, InstanceOf, SerializeAsAny, S
 from ruamel.yaml import YAML
 
 from feitian_sim.experiments.results.manifest import PLAN
+from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.experiments.results.stored_scenario import input_dirs, load_stored, read_input_files, read_plugin_files
 from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, study_of
 from feitian_sim.kernel import EnvironmentFailure
@@ -53,7 +54,7 @@ class StudyKind(BaseModel, ABC):
     @classmethod
     def is_summary_file(cls, name: str) -> bool:
         """Whether a file with this relative path is a result of the whole study, rather than of one task."""
-        return any(fnmatchcase(name, pattern) for pattern in (cls.document_file, *cls.other_files))
+        return any(fnmatchcase(name, pattern) for pattern in (cls.document_file, SEGMENTS_FILE, *cls.other_files))
 
     def prepare(self, request: StudyRequest) -> Study:
         """Load and check all variants. Raises ScenarioError, before anything is run or written."""

@@ -34,6 +34,7 @@ from feitian_sim.experiments.runs.executors import LocalEngine
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.segments import join_segments
 from feitian_sim.experiments.runs.task import Job, PluginReason, isolated
 from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
 from feitian_sim.experiments.studies.basis import group_diagnostics
@@ -150,6 +151,7 @@ class _Runner:
                         f"{self._reused} of {len(self._variants)} runs were finished before, and are reused; "
                         "--fresh simulates them again"
                     )
+            join_segments(folder.path, self._variants)
             of_tasks = group_diagnostics(result.basis, self._context.outcomes)
             diagnostics = sort_diagnostics((*self._study.diagnostics, *result.diagnostics, *of_tasks))
             if not format_failures(diagnostics):

@@ -1,4 +1,4 @@
-"""The report of ``feitian run``: the answer, a timeline, the loads by phase, and what was in use.
+"""The report of ``feitian run``: the answer, a timeline, the loads by segment, and what was in use.
 
 Metrics and expectations cover all runs. Everything else is of run 0, and says so if there are several.
 """
@@ -10,27 +10,26 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import islice
-from math import isclose
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.goals import get_label
+from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.answer.text import found_text, verdict_word
 from feitian_sim.experiments.results.job_times import JobTimes, measure_job_times
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.incident import Effect
-from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.model import Link, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.run_data import Quantity, RunData
 from feitian_sim.report.run_details import INTERVAL_LEGEND, describe_details, format_estimate
 from feitian_sim.report.run_jobs import describe_jobs, summarize_failures, summarize_jobs
 from feitian_sim.report.run_loads import describe_backlogs, describe_loads, summarize_load
-from feitian_sim.report.run_timeline import SAME_TIME, describe_other_decisions, describe_timeline
+from feitian_sim.report.run_outcomes import state_outcomes
+from feitian_sim.report.run_timeline import describe_other_decisions, describe_timeline
 from feitian_sim.report.utilisation import describe_utilisation
 
 if TYPE_CHECKING:
@@ -40,8 +39,8 @@ if TYPE_CHECKING:
 _PNG_COUNT = 3
 _MAX_LOAD_SENTENCES = 2
 _MAX_QUERY_ROWS = 10
-_AT_RISK = "pangu.time_at_risk_s"
-_LOST = "pangu.chunks_lost"
+#: A screen never shortens a table of so few segments.
+_FEW_SEGMENTS = 5
 
 
 def build_report(folder: Path) -> Report:
@@ -73,19 +72,25 @@ def _describe_runs(
     answer = data.answer
     run = results.tables(0)
     queries = _list_query_files(results)
-    has_effects = any(not link.is_trigger and not link.load for link in answer.timeline)
-    yield describe_timeline(answer, run.duration_s, scope=scope, stated=stated)
-    yield from describe_loads(answer, scope)
-    if not (answer.has_show or has_effects or queries):
+    timeline = answer.timeline
+    has_triggers = bool(timeline.triggers)
+    *events, decisions = describe_timeline(answer, scope)
+    yield from events
+    yield from describe_loads(answer, scope, stated=[] if results.violation else _select_main_load(answer, jobs))
+    yield decisions
+    if not (answer.has_show or (has_triggers and timeline.periods) or queries):
         yield _tabulate_headlines(data, stated)
     for index, path in enumerate(queries):
-        yield _tabulate_query(path, scope, Priority.OPTIONAL if index or answer.timeline else Priority.MAIN)
+        yield _tabulate_query(path, scope, Priority.OPTIONAL if index or has_triggers else Priority.MAIN)
     is_about_jobs = _are_jobs_the_subject(answer, jobs)
     has_cache = bool(jobs) and _has_shuffle_cache(data.scenario)
     if is_about_jobs:
-        priority = Priority.OPTIONAL if answer.timeline or queries else Priority.MAIN
+        priority = Priority.OPTIONAL if has_triggers or queries else Priority.MAIN
         yield from describe_jobs(jobs, run, scope, priority, has_cache=has_cache)
-    yield from describe_utilisation(results.run_folders[0], scope)
+    has_long_table = any(load.count > 1 and len(load.segments) > _FEW_SEGMENTS for load in answer.loads)
+    for section in describe_utilisation(results.run_folders[0], scope, stated):
+        # The rows of the segments go first.
+        yield replace(section, priority=Priority.OPTIONAL) if has_long_table else section
     if not is_about_jobs:
         yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL, has_cache=has_cache)
     sentences = simulated_sentences([results.metrics])
@@ -121,22 +126,28 @@ def _state_answer(data: RunData, results: Results, jobs: Sequence[JobTimes], sco
     sentences = ["The experiment was interrupted: only the finished runs are here."] if results.interrupted else []
     if verdicts:
         sentences.append(_count_verdicts(verdicts, results.runs))
-    redundancy = _state_redundancy(answer, results.metrics, results.runs)
-    sentences += redundancy.sentences
-    sentences += islice(describe_backlogs(answer, scope), _MAX_LOAD_SENTENCES)
-    if not sentences:
-        busy = [load for load in answer.loads if load.during and load.during.count > 1]
-        sentences = [summarize_load(load, scope) for load in busy[:_MAX_LOAD_SENTENCES]]
-    if not sentences:
-        sentences = summarize_failures(jobs, scope)
-    if _are_jobs_the_subject(answer, jobs) and not (answer.timeline and sentences):
+    outcomes = state_outcomes(answer, results, scope)
+    sentences += outcomes.sentences
+    backlogs = list(islice(describe_backlogs(answer, scope), _MAX_LOAD_SENTENCES))
+    sentences += backlogs or [summarize_load(load, scope) for load in _select_main_load(answer, jobs)]
+    if _are_jobs_the_subject(answer, jobs):
+        sentences += [] if any(load.count > 1 for load in answer.loads) else summarize_failures(jobs, scope)
         sentences += summarize_jobs(jobs, scope)
     return Text(
         sentences=[" ".join(sentences) or "The simulation finished. The scenario has no expectations to check."],
         verdict="" if not verdicts else "PASS" if all(verdict.held for verdict in verdicts) else "FAILED",
-        metrics=redundancy.metrics,
+        metrics=outcomes.metrics,
         priority=Priority.ANSWER,
     )
+
+
+def _select_main_load(answer: Answer, jobs: Sequence[JobTimes]) -> list[LoadResult]:
+    """Return the load that the answer is about, if any: the first with several requests, or else a lone request."""
+    if several := [load for load in answer.loads if load.count > 1]:
+        return several[:1]
+    # A lone job has a sentence of its own.
+    is_stated = _are_jobs_the_subject(answer, jobs) and (summarize_failures(jobs, "") or summarize_jobs(jobs, ""))
+    return [] if is_stated else [load for load in answer.loads if load.count or load.is_withheld][:1]
 
 
 def _count_verdicts(verdicts: Sequence[Verdict], run_count: int) -> str:
@@ -151,22 +162,6 @@ def _count_verdicts(verdicts: Sequence[Verdict], run_count: int) -> str:
         return f"{subject} cannot be decided."
     rest = f", and {unknown} cannot be decided" if unknown else ""
     return f"{subject} {'does' if failed == 1 else 'do'} not hold{rest}."
-
-
-def _state_redundancy(answer: Answer, values: Mapping[str, float], run_count: int) -> Text:
-    """Say how a storage failure ended. If it ended badly, a diagnostic says so instead."""
-    risk = next((link for link in answer.timeline if link.effect is Effect.AT_RISK), None)
-    at_risk_s = values.get(_AT_RISK)
-    if risk is None or risk.end_s is None or not at_risk_s or isinstance(at_risk_s, AtLeast) or answer.has_loss:
-        return Text(sentences=[])
-    time = format_seconds(at_risk_s)
-    if run_count > 1:
-        # The table of results has the interval.
-        return Text(sentences=[f"No data was lost, and replicas were missing for {time} on average."], metrics=[_LOST])
-    is_one_period = isclose(risk.end_s - answer.timeline[0].start_s, at_risk_s, rel_tol=SAME_TIME)
-    is_misplaced = any(link.effect is Effect.MISPLACED for link in answer.timeline)
-    outcome = "redundancy was back after" if is_one_period and not is_misplaced else "replicas were missing for"
-    return Text(sentences=[f"No data was lost, and {outcome} {time}."], metrics=[_LOST, _AT_RISK])
 
 
 # Metrics
@@ -265,11 +260,11 @@ def _list_links(data: RunData, results: Results) -> Iterator[Link]:
     for path in _list_query_files(results)[:1]:
         yield Link("Answers", f"{{directory}}/{path.parent.relative_to(results.directory.absolute()).as_posix()}")
     has_failed = any(verdict.runs_failed for verdict in data.expectations)
-    has_errors = any(load.during and load.during.errors for load in answer.loads)
+    has_errors = any(load.total and load.total.errors for load in answer.loads)
     if answer.violated_run is not None:
         run = f" --run {answer.violated_run}" if answer.violated_run else ""
         yield Link("Explain", f"feitian why {{directory}}{run} --fact run.violated:0")
-    elif has_failed or (has_errors and not answer.timeline):
+    elif has_failed or (has_errors and not answer.timeline.triggers):
         yield Link("Explain", "feitian why {directory}")
     else:
         yield Link("Explore", "feitian explore {directory}")

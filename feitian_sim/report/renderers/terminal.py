@@ -101,11 +101,21 @@ def _format_selection(report: Report, selection: _Selection, width: int) -> list
     paragraphs = [
         _wrap(report.question, width),
         _format_diagnostics(diagnostics.leading, selection.max_diagnostics, width),
-        *(_format_section(section, width) for section in sections),
+        *_format_sections(sections, width),
         ["More results with --all."] if is_partial else [],
         _format_diagnostics(diagnostics.trailing, selection.max_diagnostics, width),
     ]
     return [line.rstrip() for paragraph in paragraphs if paragraph for line in ("", *paragraph)][1:]
+
+
+def _format_sections(sections: Sequence[Section], width: int) -> list[list[str]]:
+    """Return the lines of each paragraph."""
+    paragraphs: list[list[str]] = [[]]
+    for section in sections:
+        if not (isinstance(section, Table) and section.is_continuation):
+            paragraphs.append([])
+        paragraphs[-1] += _format_section(section, width)
+    return paragraphs
 
 
 def _shorten(section: Section, max_rows: int | None) -> Section:
@@ -139,7 +149,7 @@ def _format_section(section: Section, width: int) -> list[str]:
     if isinstance(section, Listing):
         text = textwrap.indent(section.text.translate(ESCAPES), " " * _INDENT)
         return [*_wrap(section.title, width), *text.splitlines()]
-    indent = " " * _INDENT if section.title else ""
+    indent = " " * _INDENT if section.title or section.is_indented else ""
     parts = [_format_columns(section, part, width - len(indent)) for part in _split_columns(section, width - len(indent))]
     lines = [indent + line for part in parts for line in ("", *part)][1:]
     return [*_wrap(section.title, width), *lines, *_wrap(section.legend, width, indent)]

@@ -19,6 +19,7 @@ from feitian_sim.kernel.request_latency import dropped_arrivals, has_requests, l
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.facts import FILES_NOT_READY
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -160,6 +161,8 @@ def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
         still_open = f", and {open_count:,} had not ended" if open_count else ""
         return f"{_requests(errors.total())} failed{still_open}{_commonest(errors)}"
     if open_count:
+        if measure_progress_bytes_per_s(tables, name) is not None:
+            return ""
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
     if request_count(dropped := rows(dropped_arrivals(tables), load=name)):
         return f"its arrivals were dropped{_commonest(_tally(dropped['reason'], weights(dropped)))}"

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+import numpy as np
+
 from feitian_sim.kernel import FactTables
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.request_bins import binned_kinds, with_bins
 from feitian_sim.kernel.request_latency import has_requests, loads_of
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.pangu.facts import Progress
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.workloads.facts import RequestEnded
@@ -40,6 +43,24 @@ def find_requests(
     request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
     kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == load).any()]
     return requests_of(tables, load, kinds or binned_kinds(facts.kinds()), subsystems, cuts_s)
+
+
+def measure_progress_bytes_per_s(tables: Tables, load: str) -> float | None:
+    """Return the speed of a load's open Pangu requests after the warm-up; None unless they were moving at the end."""
+    samples = rows(tables.columns(Progress.kind), load=load)
+    unfinished = rows(tables.columns("run.unfinished"), load=load)
+    if not samples or not unfinished:
+        return None
+
+    def sum_bytes(time_s: float) -> float:
+        return float(np.sum(samples["in_flight_bytes"][np.abs(samples["time_s"] - time_s) < 1e-6]))
+
+    earlier_s = np.max(samples["time_s"], where=samples["time_s"] < tables.duration_s - 1e-6, initial=-np.inf)
+    moved_bytes = sum_bytes(tables.duration_s)
+    active_s = tables.duration_s - max(tables.warmup_s, float(unfinished["start_s"].min()))
+    if moved_bytes <= sum_bytes(earlier_s) or active_s <= 0:
+        return None
+    return (moved_bytes - sum_bytes(tables.warmup_s)) / active_s
 
 
 def is_load_withheld(shortfalls: Sequence[Shortfall], load: str, op: str) -> bool:

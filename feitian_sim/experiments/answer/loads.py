@@ -1,0 +1,93 @@
+"""Measures each load of a finished run: in the whole run, and in each of its segments."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+
+from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
+from feitian_sim.kernel.incident import Effect, Timeline, divide
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.segment_stats import WindowStats, measure
+from feitian_sim.scenario import Scenario
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.load_kinds import load_kinds
+from feitian_sim.scenario.platform.requests import is_load_withheld, measure_progress_bytes_per_s
+from feitian_sim.workloads.custom import is_controller
+
+#: The periods that end when copies do.
+_COPY_EFFECTS = (Effect.AT_RISK, Effect.MISPLACED, Effect.REPAIR, Effect.DRAIN, Effect.REBALANCING)
+
+
+@dataclass(frozen=True, slots=True)
+class LoadResult:
+    """Request statistics of one load."""
+
+    name: str
+    #: In all segments together; None if it was not active.
+    total: WindowStats | None = None
+    #: In each segment of the timeline; None where it was not active.
+    segments: tuple[WindowStats | None, ...] = ()
+    #: False for loads that record no single requests, such as packing or an attack.
+    has_requests: bool = True
+    #: Whether too few of its requests were simulated for any statistic.
+    is_withheld: bool = False
+    #: What one of its requests is called.
+    noun: str = "request"
+    #: If none of its requests has ended, but they were still moving data at the end: their speed.
+    progress_bytes_per_s: float | None = None
+
+    @property
+    def count(self) -> int:
+        """The number of its requests."""
+        return self.total.count if self.total else 0
+
+
+def withhold_copy_times(timeline: Timeline, run: Tables, shortfalls: Sequence[Shortfall]) -> Timeline:
+    """Return the timeline without the periods that would show a withheld time of copies."""
+    if find_shortfall(shortfalls, *COPY_TIMES) is None:
+        return timeline
+    periods = tuple(period for period in timeline.periods if period.effect not in _COPY_EFFECTS)
+    return replace(timeline, periods=periods, segments=divide(timeline.triggers, periods, run.warmup_s, run.duration_s))
+
+
+def measure_loads(
+    scenario: Scenario,
+    run: Tables,
+    timeline: Timeline,
+    find_requests: Callable[[str], LoadRequests | None],
+    shortfalls: Sequence[Shortfall],
+) -> tuple[LoadResult, ...]:
+    """Return the statistics of a scenario's loads. ``find_requests`` returns the requests of the load with a name."""
+    nouns = {kind.name: kind.noun for kind in load_kinds(scenario.used)}
+    indices = range(len(timeline.segments))
+    groups = [indices, *([index] for index in indices)] if len(indices) > 1 else [indices]
+    results = []
+    for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
+        op = getattr(load, "kind", "")
+        if is_controller(load):
+            continue
+        if is_load_withheld(shortfalls, name, op):
+            results.append(LoadResult(name, is_withheld=True))
+            continue
+        if (requests := find_requests(name)) is None:
+            results.append(LoadResult(name, has_requests=False))
+            continue
+        measured = measure(requests, timeline.segments, groups)
+        del requests  # Only one load's requests are in memory at a time.
+        if is_tail_withheld(shortfalls, op):
+            measured = tuple(stats and replace(stats, p99_s=None) for stats in measured)
+        total = measured[0]
+        is_pending = total is not None and total.open == total.count
+        results.append(
+            LoadResult(
+                name,
+                total=total,
+                segments=measured[len(measured) - len(indices) :],
+                noun=nouns.get(op, "request"),
+                progress_bytes_per_s=measure_progress_bytes_per_s(run, name) if is_pending else None,
+            )
+        )
+    return tuple(results)

@@ -1,0 +1,91 @@
+"""``segments.csv``: the statistics of every load in every segment of every run.
+
+Each run stores its own rows, and a study joins them. The cuts differ between runs, so rows are never averaged or paired.
+"""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Mapping
+from pathlib import Path
+
+from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.answer.loads import measure_loads, withhold_copy_times
+from feitian_sim.experiments.answer.text import list_in_force
+from feitian_sim.experiments.results.confinement import child, text_file
+from feitian_sim.experiments.results.reader import SEGMENT_COLUMNS, SEGMENTS_FILE
+from feitian_sim.experiments.runs.single_run import Done
+from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.segment_stats import WindowStats
+from feitian_sim.scenario import Scenario
+from feitian_sim.scenario.platform.requests import find_requests
+
+#: The values of a row, by column. A missing one is blank.
+SegmentRow = Mapping[str, object]
+
+
+def measure_segments(scenario: Scenario, done: Done) -> list[SegmentRow]:
+    """Return a row for each segment of each load that records requests."""
+    if not scenario.load:
+        return []
+    tables = done.tables
+    shortfalls = done.record.shortfalls
+    timeline = withhold_copy_times(build_timeline(tables, scenario.used), tables, shortfalls)
+
+    def find_own_requests(load: str) -> LoadRequests | None:
+        return find_requests(done.facts, tables, load, scenario.used, timeline.cuts_s)
+
+    in_force = list_in_force(timeline)
+    return [
+        {
+            "run": done.record.run,
+            "load": load.name,
+            "start_s": segment.start_s,
+            "end_s": segment.end_s,
+            "in_force": text,
+            **_list_values(stats),
+        }
+        for load in measure_loads(scenario, tables, timeline, find_own_requests, shortfalls)
+        if load.segments
+        for segment, text, stats in zip(timeline.segments, in_force, load.segments, strict=True)
+    ]
+
+
+def write_segments(run_folder: Path, rows: list[SegmentRow]) -> None:
+    """Write the rows of one run, if it has any."""
+    if not rows:
+        return
+    with text_file(run_folder, SEGMENTS_FILE) as file:
+        writer = csv.DictWriter(file, SEGMENT_COLUMNS[1:], lineterminator="\n")
+        writer.writeheader()
+        writer.writerows(rows)
+
+
+def join_segments(folder: Path, variants: Mapping[Path, str]) -> None:
+    """Write the rows of all runs of a study, if there are any. ``variants`` has the variant of each task's folder."""
+    paths = {path: variant for task, variant in variants.items() if (path := child(task, SEGMENTS_FILE)).is_file()}
+    if not paths:
+        return
+    with text_file(folder, SEGMENTS_FILE) as file:
+        writer = csv.writer(file, lineterminator="\n")
+        writer.writerow(SEGMENT_COLUMNS)
+        for path, variant in paths.items():
+            with path.open(encoding="utf-8", newline="") as source:
+                rows = csv.reader(source)
+                next(rows)
+                writer.writerows([variant, *row] for row in rows)
+
+
+def _list_values(stats: WindowStats | None) -> SegmentRow:
+    if stats is None:
+        return {"requests": 0}
+    return {
+        "requests": stats.count,
+        "failed": stats.errors,
+        "open": stats.open,
+        "answers_per_s": stats.rate_per_s,
+        "p50_s": stats.p50_s,
+        "p99_s": stats.p99_s,
+        "max_s": stats.max_s,
+        "lower_bounds": " ".join(stats.lower_bounds),
+    }

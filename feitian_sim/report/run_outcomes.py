@@ -1,0 +1,92 @@
+"""The sentences that open the report of a run: how its moves, rollouts, alarms and repairs turned out."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.withheld import MOVE_TIMES
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.rollout_history import RolloutHistory, rollouts_of
+from feitian_sim.experiments.results.utilisation import read_utilisation
+from feitian_sim.kernel.incident import Effect
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
+from feitian_sim.report.model import Text
+
+_AT_RISK = "pangu.time_at_risk_s"
+_LOST = "pangu.chunks_lost"
+_NOTHING = Text(sentences=[])
+
+
+def state_outcomes(answer: Answer, results: Results, scope: str) -> Text:
+    """Return the sentences, and the names of the values in them. ``scope`` is `` in run 0`` or empty."""
+    texts = []
+    if results.run_folders:
+        for activity in read_utilisation(results.run_folders[0]).activities:
+            if activity.name in MOVE_TIMES and activity.summary:
+                # With several runs, the values over all of them are still to be shown.
+                sentence = f"In run 0, {activity.summary[0].lower()}{activity.summary[1:]}" if scope else activity.summary
+                texts.append(Text(sentences=[sentence], metrics=[] if scope else activity.metrics))
+        rollouts = _state_rollouts([rollout for rollout in rollouts_of(results.tables(0)) if rollout.versions], scope)
+        texts.append(rollouts if rollouts.sentences else _state_alarms(results.metrics, results.runs))
+    texts.append(_state_redundancy(answer, results.metrics, results.runs))
+    return Text(
+        sentences=[sentence for text in texts for sentence in text.sentences],
+        metrics=[name for text in texts for name in text.metrics],
+    )
+
+
+def describe_outcome(rollout: RolloutHistory) -> str:
+    """Return how a rollout ended, as it follows "was"."""
+    if rollout.paused_s is not None:
+        outcome = f"paused at {format_seconds(rollout.paused_s)}"
+    elif rollout.ended_s is None:
+        outcome = "in progress at the end of the run"
+    else:
+        outcome = f"{rollout.outcome.replace('-', ' ')} after {format_seconds(rollout.ended_s - rollout.started_s)}"
+    return f"{outcome}, because of {rollout.reason}" if rollout.reason else outcome
+
+
+def _state_rollouts(rollouts: Sequence[RolloutHistory], scope: str) -> Text:
+    if not rollouts:
+        return _NOTHING
+    last = rollouts[-1]
+    subject = f"last of {len(rollouts):,} rollouts" if rollouts[1:] else "rollout"
+    what = last.what if len(last.versions) == 1 else counted(len(last.versions), "module")
+    return Text(sentences=[f"The {subject} of {what}{scope} was {describe_outcome(last)}."])
+
+
+def _state_alarms(values: Mapping[str, float], run_count: int) -> Text:
+    fired = values.get("shennong.alarms_count")
+    recall = values.get("shennong.recall_ratio")
+    if fired is None or not (fired or recall is not None or "shennong.false_alarms_per_machine_day" in values):
+        return _NOTHING
+    sentences = []
+    if recall is not None:
+        detect_s = values.get("shennong.detect_s.mean") if recall else None
+        delay = "" if detect_s is None else f", after {format_seconds(detect_s)} on average"
+        sentences.append(f"Alarms noticed {format_quantity(recall, 'ratio')} of the faults{delay}.")
+    count = f"{format_number(fired)} alarm{'' if fired == 1 else 's'}" if fired else "No alarm"
+    sentence = f"{count} fired{' in the mean run' if fired and run_count > 1 else ''}"
+    if fired and (false_rate := values.get("shennong.false_alarms_per_machine_day")) is not None:
+        sentence += f", with {format_number(false_rate)} false per machine-day" if false_rate else ", and none was false"
+    return Text(sentences=[*sentences, f"{sentence}."])
+
+
+def _state_redundancy(answer: Answer, values: Mapping[str, float], run_count: int) -> Text:
+    """Say how a storage failure ended. If it ended badly, a diagnostic says so instead."""
+    effects = {period.effect for period in answer.timeline.periods}
+    risks = [period for period in answer.timeline.periods if period.effect is Effect.AT_RISK]
+    at_risk_s = values.get(_AT_RISK)
+    if Effect.REPAIR not in effects and any(load.count for load in answer.loads):
+        return _NOTHING
+    if not risks or risks[-1].end_s is None or not at_risk_s or isinstance(at_risk_s, AtLeast) or answer.has_loss:
+        return _NOTHING
+    time = format_seconds(at_risk_s)
+    if run_count > 1:
+        # The table of results has the interval.
+        return Text(sentences=[f"No data was lost, and replicas were missing for {time} on average."], metrics=[_LOST])
+    is_restored = len(risks) == 1 and Effect.MISPLACED not in effects
+    outcome = "redundancy was back after" if is_restored else "replicas were missing for"
+    return Text(sentences=[f"No data was lost, and {outcome} {time}."], metrics=[_LOST, _AT_RISK])
