@@ -143,6 +143,7 @@ FUXI = Subsystem(
     ),
     features=_features,
     health=lambda cell: cell.inspect_health(),
+    periods="feitian_sim.fuxi.periods:list_periods",
     diagnose="feitian_sim.fuxi.diagnostics:diagnose",
     cost=lambda cell: cell.measure_cost(),
     decisions="feitian_sim.fuxi.decisions:describe_decisions",

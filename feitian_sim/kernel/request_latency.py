@@ -41,12 +41,8 @@ def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
     batches = tables.columns("workloads.dropped_batch")
     if not batches:
         return tables.columns("workloads.dropped")
-    # A batch covers the time since histograms or batches were last emitted.
-    until_s = batches["time_s"]
-    emitted_s = np.unique(np.concatenate([[0.0], until_s, tables.column("pangu.operation_bin", "time_s")]))
-    from_s = emitted_s[np.maximum(np.searchsorted(emitted_s, until_s) - 1, 0)]
-    middle_s, spread_s = (from_s + until_s) / 2, (until_s - from_s) / 2
-    return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
+    spread_s = (batches["until_s"] - batches["from_s"]) / 2
+    return {**batches, "time_s": batches["from_s"] + spread_s, "weight": batches["count"], "spread_s": spread_s}
 
 
 def select_within(columns: Mapping[str, Column], periods_s: Column | None) -> Mapping[str, Column]:
@@ -63,18 +59,31 @@ def request_latencies(
     *what: str,
     ended: Mapping[str, Column] | None = None,
     is_failure: Callable[[str], bool] = bool,
-    periods_s: Column | None = None,
+    is_included: Callable[[Floats, Floats], Column] | None = None,
     **values: object,
 ) -> Durations | None:
     """Return the latencies of the requests that end with facts of ``kind``, including unanswered ones; None if none.
 
-    ``ended``: these facts or weighted rows, with ``ok`` or ``error``; by default all after the warm-up. ``values`` and
-    ``periods_s`` (:func:`select_within`) select among them by column and by end. ``is_failure(code)``: whether an error
-    is the service's fault; requests with other errors are left out. ``what``: the names of the unfinished requests, which
-    count only if the last period has no end. A load's dropped arrivals count in proportion to the selected share of its
-    requests.
+    ``ended``: these facts or weighted rows, with ``ok`` or ``error``; by default all after the warm-up. ``values`` select
+    among them by column. ``is_included(start_s, end_s)`` returns a mask that selects among all requests; an unfinished
+    one ends with the run. ``is_failure(code)``: whether an error is the service's fault; requests with other errors are
+    left out. ``what``: the names of the unfinished requests. A load's dropped arrivals count in proportion to the
+    selected share of its requests.
     """
-    ended = select_within(tables.settled(kind) if ended is None else ended, periods_s)
+
+    def include(columns: Mapping[str, Column]) -> Mapping[str, Column]:
+        if not columns or is_included is None:
+            return columns
+        end_s = peek(columns, "time_s")
+        return select(columns, is_included(peek(columns, "start_s") if "start_s" in columns else end_s, end_s))
+
+    def read_included(name: str) -> Mapping[str, Column]:
+        columns = tables.columns(name)
+        if name != Unfinished.kind or not columns or is_included is None:
+            return columns
+        return select(columns, is_included(columns["start_s"], np.full(row_count(columns), tables.duration_s)))
+
+    ended = include(tables.settled(kind) if ended is None else ended)
     done = failed = chosen = rows(ended, **values)
     if "ok" in chosen:
         done, failed = rows(chosen, ok=True), rows(chosen, ok=False)
@@ -82,13 +91,11 @@ def request_latencies(
         codes = [code for code in dict.fromkeys(peek(chosen, "error")) if code != "" and is_failure(code)]
         done, failed = rows(chosen, error=""), select(chosen, among(peek(chosen, "error"), codes))
     took_s = done["time_s"] - done["start_s"] if row_count(chosen) else None
-    found = None if took_s is None else Durations(took_s)
-    if periods_s is None or periods_s[-1, 1] == np.inf:
-        found = tables.durations(took_s, kind, *what)
+    found = Tables(read_included, duration_s=tables.duration_s).durations(took_s, kind, *what)
     if found is None or took_s is None:
         return found
     found = found.repeated(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
-    dropped = select_within(dropped_in_flight(tables), periods_s)
+    dropped = include(dropped_in_flight(tables))
     dropped = select_within(dropped, np.array([[tables.warmup_s, np.inf]]))
     for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(kind, ended) else ():
         selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
@@ -145,7 +152,7 @@ def find_active_periods(
         is_complete = not len(open_s) and tables.count("run.load_complete", load=load)
         first_s = np.min(start_s, where=is_own, initial=np.min(open_s) if len(open_s) else tables.duration_s)
         last_s = np.max(end_s, where=is_own, initial=0.0) if is_complete else tables.duration_s
-        periods.append((max(float(first_s), find_binned_start_s(tables, load)), float(last_s)))
+        periods.append((float(first_s), float(last_s)))
     return _after_warmup(tables, periods) or find_load_periods(tables)
 
 

@@ -23,6 +23,7 @@ SHENNONG = Subsystem(
     elected=(MASTER_ROLE, MONITOR_ROLE, ANALYSIS_ROLE),
     components=(ComponentKind("alarm_evaluator", "feitian_sim.shennong.alarms:AlarmEvaluator"),),
     metrics="feitian_sim.shennong.metrics:METRICS",
+    periods="feitian_sim.shennong.truth:list_periods",
     loads=(
         LoadKind(
             "feitian_sim.shennong.loads.config:DashboardHistoryLoad",

@@ -27,6 +27,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from feitian_sim.kernel.incident import Effect, Period, join_periods
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.shennong.metric_catalogue import METRICS
 from feitian_sim.shennong.places import are_two_disks, place_of, places_around
@@ -183,6 +184,12 @@ def alarms_of(tables: Tables) -> list[AlarmSeen]:
             tables, "shennong.alarm_fired", "rule", "subject", "time_s", "since_s"
         )
     ]
+
+
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods in which some alarm fired."""
+    firing = [(alarm.fired_s, alarm.resolved_s) for alarm in alarms_of(tables)]
+    return join_periods("shennong", "alarms", Effect.DETECTION, firing)
 
 
 def first_suspects_of(tables: Tables) -> list[AlarmSeen]:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.answer.timeline import timeline
+from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore
 from feitian_sim.fuxi.job.effects import Order
 from feitian_sim.fuxi.job.plan import CheckpointPlan, TaskPlan
@@ -124,9 +124,9 @@ def test_the_time_of_a_gang_follows_dalys_formula(interval_minutes, tmp_path):
 @pytest.mark.parametrize("duration", ["12h", pytest.param("15d", marks=pytest.mark.slow)])
 def test_the_timeline_shows_reruns_that_never_succeed(duration):
     result = simulate(TRAINING, "batched", f"duration={duration}", "load[0].jobs[0].tasks.t.checkpoint_every=null")
-    (reruns,) = [link for link in timeline(result.tables, {}) if link.what == "reruns"]
-    assert reruns.end_s is None
-    assert reruns.event.startswith(f"reruns {result.metrics['fuxi.attempts_count'] - 16:,.0f} ")
+    reruns = [period for period in build_timeline(result.tables).periods if period.state == "reruns"]
+    assert reruns[-1].end_s is None
+    assert len(reruns) == result.metrics["fuxi.attempts_count"] / 16 - 1
 
 
 @both_models

@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.timeline import timeline
-from feitian_sim.scenario.platform.requests import requests_of
 from tests.support.pangu.batched_runs import ONE_CHUNK, ONE_DISK, loaded, reads, run
-from tests.support.pangu.batched_tables import request_tables
 from tests.support.utilisation import list_shown_keys
 
 MODELS = ["explicit", "batched"]
@@ -77,14 +74,3 @@ def test_dropped_arrivals_get_a_warning(model):
 def test_lint_warns_of_requests_that_are_longer_than_their_file(model, load, expected):
     found = [str(warning) for warning in loaded(load, {"model": model}).warnings if "shortened" in str(warning)]
     assert [all(part in warning for part in expected or ()) for warning in found] == [True] * bool(expected)
-
-
-@pytest.mark.parametrize(("late", "causes"), [(4, ["500"]), (900, ["500", "900"])])
-def test_the_timeline_leaves_out_the_usual_tail_after_the_recovery(late, causes):
-    """None of 10,000 requests was slow before the fault, so one in 10,000 may be; each simulated one stands for four."""
-    bins = [(float(at), at + 10.0, 0.01, 10_000, True, False) for at in range(0, 100, 10)]
-    bins += [(10.0, 20.0, 0.5, 500, True, False), (90.0, 100.0, 0.5, late, True, False)]
-    fault = {"time_s": [10.0], "fault": ["0"], "kind": ["machine-loss"], "target": ["r0/m0"]}
-    tables = request_tables(bins, faults__started=fault, pangu__server_dead={"server": ["r0/m0"], "time_s": [20.0]})
-    links = timeline(tables, {"web": requests_of(tables, "web", ["pangu.operation"], ())})
-    assert [link.event.split()[1] for link in links if link.layer == "users"] == causes

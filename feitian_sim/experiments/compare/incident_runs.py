@@ -32,7 +32,9 @@ from feitian_sim.experiments.sweep.sweep import Outcomes, run_points
 from feitian_sim.hardware.facts import Transferred
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.incident import Effect
 from feitian_sim.pangu.facts import MOVE, REPAIR
+from feitian_sim.pangu.metrics.periods import list_periods
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.roles import machines_added_later
@@ -96,10 +98,13 @@ def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) ->
     done = _simulate(loaded, PROBE_S, _WITHOUT_LOAD)
     metrics = done.record.metrics
     is_growth = bool(loaded.scenario.operations)
-    # The facts give the time even if a small sample withholds the metric.
+    effects = (Effect.DRAIN, Effect.REBALANCING) if is_growth else (Effect.REPAIR,)
+    periods = [period for period in list_periods(done.tables) if period.effect in effects]
+    # Work that can never be done keeps a period open after its last copy.
     kind = "pangu.move_batch" if is_growth else "pangu.repair"
-    last_s = float(done.tables.column(kind, "time_s").max(initial=START_S))
-    first_s = float(done.tables.column(kind, "started_s").min(initial=last_s))
+    copied_s = float(done.tables.column(kind, "time_s").max(initial=START_S))
+    last_s = max([START_S, *(period.end_s or copied_s for period in periods)])
+    first_s = min([last_s, *(period.start_s for period in periods)])
     waiting_s = max(0.0, first_s - START_S)
     copying_s = last_s - START_S - waiting_s
     if loaded.scenario.load and copying_s:

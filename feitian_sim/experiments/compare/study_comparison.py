@@ -17,6 +17,7 @@ from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis, points_of
 from feitian_sim.experiments.sweep.sweep import Outcomes
 from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.pangu.metrics.recovery import find_copy_periods_s, find_risk_periods_s
 from feitian_sim.scenario import Loaded
 
 
@@ -138,19 +139,14 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
 def _measure_repair_start(run: StoredRun) -> Iterator[Measurement]:
     """Yield the time from the loss of full redundancy to the start of the first repair: detection and delay."""
     tables = run.read_tables()
-    starts_s = tables.column("pangu.repair", "started_s")
-    if not len(starts_s):
+    if not tables.count("pangu.repair"):
         return
-    start_s = starts_s.min()
-    changes_s = tables.column("pangu.at_risk", "since_s")
-    is_earlier = changes_s <= start_s
-    is_at_risk = tables.column("pangu.at_risk", "groups") > 0
+    start_s = find_copy_periods_s(tables)[0, 0]
     # An earlier outage may have ended without a repair.
-    restored_s = changes_s[is_earlier & ~is_at_risk].max(initial=0)
-    losses_s = changes_s[is_earlier & is_at_risk & (changes_s >= restored_s)]
-    if len(losses_s):
-        goal = Goal(storage.REPAIR_START, "time until repair starts", None, "duration")
-        yield Measurement(goal, "s", float(start_s - losses_s.min()))
+    for lost_s, restored_s in find_risk_periods_s(tables):
+        if lost_s <= start_s < restored_s:
+            goal = Goal(storage.REPAIR_START, "time until repair starts", None, "duration")
+            yield Measurement(goal, "s", float(start_s - lost_s))
 
 
 def _read_bursts(run: StoredRun) -> dict[int, _Burst]:

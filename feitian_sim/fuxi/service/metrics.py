@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from typing import Any
-
-import numpy as np
-import numpy.typing as npt
+from typing import Any, NamedTuple
 
 from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
-from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.intervals import lengths
+from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, count, rows
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.stalled import silent_since_s
 
@@ -129,25 +127,38 @@ def _unowned(tables: Tables) -> Measured:
     return AtLeast(count + without) if without else count
 
 
-def _pauses(tables: Tables) -> Measured:
-    """Measure how long key ranges went unserved, until a worker reloaded them or the run ended."""
-    ended = _ended_pauses(tables)
+class Pause(NamedTuple):
+    """A time for which no worker served a range of keys. ``end_s`` is infinity if none did when the run ended."""
+
+    service: str
+    start_s: float
+    end_s: float
+
+
+def list_pauses(tables: Tables) -> list[Pause]:
+    """Return the pauses of all services. The wait for a first worker counts only if the run ends during it."""
     started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
-    since = [unserved(tables, app) if app in started else [since_s] for app, since_s in wanted_services(tables).items()]
-    lasted = np.array([tables.duration_s - since_s for gap_starts in since for since_s in gap_starts], dtype=np.float64)
-    if ended is None and not len(lasted):
+    unfinished = [
+        Pause(app, start_s, math.inf)
+        for app, submitted_s in wanted_services(tables).items()
+        for start_s in (unserved(tables, app) if app in started else [submitted_s])
+    ]
+    return _list_ended_pauses(tables) + unfinished
+
+
+def _pauses(tables: Tables) -> Measured:
+    pauses = list_pauses(tables)
+    if not pauses and not tables.count(_UNLOADED):
         return None
-    return Durations(np.zeros(0) if ended is None else ended, lasted)
+    return lengths([(pause.start_s, pause.end_s) for pause in pauses if pause.end_s >= tables.warmup_s], tables)
 
 
-def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
+def _list_ended_pauses(tables: Tables) -> list[Pause]:
     loaded = _loads(tables)
     # A partition is dropped later than it is closed: after its last requests, or when a paused worker resumes.
     unloaded = _tuples(tables, _UNLOADED, "time_s", "closed_s", "app", "partition", "token")
     stops = {(app, partition, token): (time_s, closed_s) for time_s, closed_s, app, partition, token in unloaded}
     stops |= {ownership: (time_s, 0.0) for ownership, time_s in _isolated(tables).items()}
-    if not loaded or not stops:
-        return None
     ranges = {(app, partition): span for _, app, partition, _, span in loaded}
     closed = sorted(
         (time_s - closed_s, time_s, closed_s, app, *ranges[app, partition], partition, token)
@@ -161,10 +172,9 @@ def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
             if closure[0] <= time_s and closure[3] == app and closure[4] < high and low < closure[5]
         ]
         before = [stop for stop in before if stop[6:] != (partition, token)]
-        if before and time_s >= tables.warmup_s:
-            _, dropped_s, closed_s, *_ = before[-1]
-            pauses.append(time_s - dropped_s + closed_s)
-    return np.array(pauses, dtype=np.float64)
+        if before:
+            pauses.append(Pause(app, before[-1][0], time_s))
+    return pauses
 
 
 def _owners(tables: Tables) -> Measured:

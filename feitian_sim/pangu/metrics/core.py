@@ -33,9 +33,9 @@ from feitian_sim.kernel.request_latency import (
 )
 from feitian_sim.kernel.shortfall import mark_shortened
 from feitian_sim.pangu.facts import SERVICES
+from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
-    find_copy_periods_s,
     repair_bytes_per_s,
     restored_s,
     time_at_risk_s,
@@ -154,15 +154,11 @@ def longest_pause_s(tables: Tables) -> Measured:
 
 
 def repair_latency_s(op: str, tables: Tables) -> Measured:
-    """Return the latencies in seconds of the ``op`` operations that ended during repair.
-
-    While chunks are still being repaired, the open operations count too.
-    """
-    periods_s = find_copy_periods_s(tables)
-    if not len(periods_s):
+    """Return the latencies in seconds of the ``op`` operations that belong to a repair, as in the table of segments."""
+    repairs = RepairRequests(tables)
+    if not len(repairs.periods_s):
         return None
-    ended = with_bins(tables, periods_s.ravel()).settled(_OPERATION)
-    return request_latencies(tables, _OPERATION, op, ended=ended, periods_s=periods_s, op=op)
+    return request_latencies(repairs.tables, _OPERATION, op, is_included=repairs.is_included, op=op)
 
 
 # Losses and repairs
@@ -334,9 +330,9 @@ METRICS: tuple[Metric, ...] = (
         Metric(
             f"pangu.repair_{_named(op)}_latency_s",
             "s",
-            f"pangu.{_named(op)}_latency_s of the operations that ended while chunks were being repaired: from each "
-            "detection of a loss, plus pangu.repair.delay, to the end of its last repair (pangu.repair), or to the end "
-            "of the run if repairs were still open.",
+            f"pangu.{_named(op)}_latency_s of the operations that started during a repair: from each detection of a "
+            "loss, plus pangu.repair.delay, to the end of its last copy (pangu.repair) or of the run. An operation that "
+            "was open when a fault or another trigger began counts as if it had started then.",
             _of_clients(partial(repair_latency_s, op)),
             label=f"{op.replace('-', ' ')} latency under repair",
             category="duration",

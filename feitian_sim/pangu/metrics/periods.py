@@ -7,12 +7,15 @@ from math import inf
 
 import numpy as np
 
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.metric import Column, Tables, list_failovers
+from feitian_sim.kernel.incident import Effect, Period, find_first_cut_s, join_periods
+from feitian_sim.kernel.metric import Column, Floats, Tables, list_failovers
+from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.pangu.facts import MasterReady, MasterStopped, ServerDead
 from feitian_sim.pangu.metrics import recovery
 from feitian_sim.pangu.metrics.moves import summarize_moves
 from feitian_sim.pangu.move_facts import Misplaced
+from feitian_sim.runtime.segment_stats import attribute_times_s
+from feitian_sim.runtime.trigger_times import list_trigger_starts_s
 
 
 def list_periods(tables: Tables) -> Iterator[Period]:
@@ -30,7 +33,27 @@ def list_periods(tables: Tables) -> Iterator[Period]:
         ("rebalancing", Effect.REBALANCING, _find_moves_s("balance", tables)),
     )
     for state, effect, periods_s in states:
-        yield from join_periods("pangu", state, effect, map(tuple, periods_s.tolist()))
+        # Without a master, a repair is due only from the end of the run.
+        intervals = [(start_s, end_s) for start_s, end_s in periods_s.tolist() if start_s < tables.duration_s]
+        yield from join_periods("pangu", state, effect, intervals)
+
+
+class RepairRequests:
+    """Selects the requests whose latencies belong to a repair, by the rule of the table of segments."""
+
+    def __init__(self, tables: Tables) -> None:
+        self.periods_s = recovery.find_copy_periods_s(tables)
+        self._trigger_starts_s = list_trigger_starts_s(tables)
+        first_s = find_first_cut_s(self._trigger_starts_s, tables.warmup_s)
+        cuts_s = np.append(self.periods_s, self._trigger_starts_s)
+        #: The facts with histograms as rows, and with the warm-up of the segments.
+        self.tables = with_bins(Tables(tables.columns, duration_s=tables.duration_s, warmup_s=first_s), cuts_s)
+
+    def is_included(self, start_s: Floats, end_s: Floats) -> Column:
+        """Return a mask of the requests that belong to a repair."""
+        times_s = np.maximum(attribute_times_s(start_s, end_s, self._trigger_starts_s), self.tables.warmup_s)
+        is_within: Column = np.searchsorted(self.periods_s.ravel(), times_s, side="right") % 2 == 1
+        return is_within
 
 
 def _find_moves_s(reason: str, tables: Tables) -> Column:

@@ -8,10 +8,8 @@ from collections.abc import Iterator
 import numpy as np
 
 from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.incident import Incident, Span, waves
 from feitian_sim.kernel.intervals import lengths, longest_pause
 from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
-from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
@@ -234,14 +232,6 @@ METRICS: tuple[Metric, ...] = (
     ),
     *overload_metrics("ace", "ACE", _PAGE),
 )
-
-
-def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield ACE's spans for an incident timeline: periods in which routers retried requests."""
-    pages = incident.after("ace.page")
-    if pages and (retried := pages["tries"] > 1).any():
-        event = f"sends {counted(int(retried.sum()), 'request')} to another instance"
-        yield from waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: event, max_waves=1)
 
 
 def _has_scaled_out(run: MeasuredRun) -> bool:

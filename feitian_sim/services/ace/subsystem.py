@@ -73,7 +73,6 @@ ACE = Subsystem(
     error_codes="feitian_sim.services.ace.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.ace.messages:error_codes_in",
     health=lambda cell: cell.inspect_health(),
-    timeline="feitian_sim.services.ace.metrics:incident_spans",
     decisions="feitian_sim.services.ace.decisions:describe_decisions",
     title="ACE (web hosting)",
     build="feitian_sim.services.ace.wiring:build",

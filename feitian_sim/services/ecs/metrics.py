@@ -11,7 +11,7 @@ import numpy as np
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.columns import select
 from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
-from feitian_sim.kernel.incident import Effect, Incident, Span, overall_span
+from feitian_sim.kernel.incident import Effect, Period, join_periods
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.kernel.number_format import counted
@@ -377,17 +377,9 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield ECS's spans for an incident timeline: instance outages and disk stalls."""
-    down_s, back_s = outages(incident.run)
-    if (since := down_s >= incident.start_s).any():
-        event = f"has {counted(int(since.sum()), 'VM outage')}"
-        yield overall_span("VMs down", down_s[since], back_s[since], event, Effect.OUTAGE)
-    if stalls := incident.after("ecs.disk_stalled"):
-        event = f"has {counted(len(np.unique(stalls['instance'])), 'VM')} waiting for storage"
-        yield overall_span(
-            "disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), event
-        )
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods in which some instance had an outage."""
+    return join_periods("ecs", "VM down", Effect.OUTAGE, zip(*outages(tables), strict=True))
 
 
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:

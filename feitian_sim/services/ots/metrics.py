@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-
 import numpy as np
 
-from feitian_sim.kernel.incident import Effect, Incident, Span, first_time
-from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, total
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.fuxi.service.metrics import list_pauses
+from feitian_sim.kernel.incident import Effect, Period, join_periods
+from feitian_sim.kernel.metric import Measured, Metric, Tables, rows, total
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST
 from feitian_sim.services.ots.messages import CONDITION_FAILED
 
+#: The user as whom OTS submits its service to Fuxi.
+USER = "ots"
 _ERROR = "ots.error"
 
 
@@ -47,28 +47,10 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) -> float | None:
-    """Return the time by which every item in ``gone`` reappeared in ``back``, or None if some item never did.
-
-    ``key`` is the column that identifies an item.
-    """
-    latest_s = 0.0
-    for name, gone_s in zip(gone[key].tolist(), gone["time_s"].tolist(), strict=True):
-        later_s = back["time_s"][(back[key] == name) & (back["time_s"] >= gone_s)] if back else ()
-        if not len(later_s):
-            return None
-        latest_s = max(latest_s, float(np.min(later_s)))
-    return latest_s
-
-
-def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield an incident's OTS outage span: from when partitions lose their worker until they reload."""
-    lost = incident.after("fuxi.partition_unloaded", reason=("died", "lease"))
-    if lost:
-        yield Span(
-            what="partitions down",
-            start_s=first_time(lost),
-            end_s=_back_s(lost, incident.after("fuxi.partition_loaded"), "partition"),
-            event=f"cannot serve {counted(len(np.unique(lost['partition'])), 'partition')} until reloaded",
-            effect=Effect.OUTAGE,
-        )
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods in which no worker served some keys, as ``fuxi.partition_pause_s`` measures them."""
+    services = list(rows(tables.columns("fuxi.app_submitted"), user=USER).get("app", ()))
+    if not services:
+        return []
+    pauses = [(pause.start_s, pause.end_s) for pause in list_pauses(tables) if pause.service in services]
+    return join_periods("ots", "partitions unloaded", Effect.OUTAGE, pauses)

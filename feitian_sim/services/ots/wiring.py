@@ -25,6 +25,7 @@ from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import Key, KeyType, decoded_key, encoded_key, first_column, table_prefix
+from feitian_sim.services.ots.metrics import USER
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
 from feitian_sim.services.ots.partition.program import TableProgram
@@ -33,7 +34,6 @@ from feitian_sim.services.ots.schema import MAX_ROWS_READ
 
 _PROGRAM = "ots.partition"
 _PORT = 7400
-_USER = "ots"
 #: Sample records per partition, from which the partition bounds of an empty table are computed.
 _SAMPLE = 64
 
@@ -125,9 +125,9 @@ class OtsCell:
     def _submit(self) -> None:
         machine = self._context.datacenter.setup_machine
         owner = self._sim.owner("ots.setup")
-        endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(_USER))
+        endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(USER))
         submitted = partial(self._submitted, self.client(endpoint, internal=True))
-        self._fuxi.client(machine, _USER, owner).submit_service(self._service.name, self._service, submitted)
+        self._fuxi.client(machine, USER, owner).submit_service(self._service.name, self._service, submitted)
 
     def _submitted(self, tables: TableClient, answer: object) -> None:
         if not isinstance(answer, Submitted):
@@ -204,5 +204,5 @@ def _service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> Servic
         "hot": config.hot,
     }
     return ServiceDescription.model_validate(
-        {"name": config.instance, "user": _USER, "roles": {"worker": role}, "partitions": partitions}
+        {"name": config.instance, "user": USER, "roles": {"worker": role}, "partitions": partitions}
     )

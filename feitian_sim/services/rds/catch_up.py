@@ -2,21 +2,13 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator
-from operator import attrgetter
-from types import SimpleNamespace
-
-import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.decisions import Action, CatchUp, describe_catch_ups, iterate_facts
 from feitian_sim.services.rds.facts import CatchUpStarted, CaughtUp
-
-#: A shorter period without a standby or a commit, as in a switchover, is not reported. Source: own choice.
-_MIN_WAIT_S = 1.0
 
 
 class CatchUpMeter:
@@ -44,41 +36,10 @@ class CatchUpMeter:
 
 
 def describe_decisions(tables: Tables) -> Iterator[str | Action]:
-    """Yield the catch-ups and rollbacks of the followers of all databases, and the periods without a standby."""
+    """Yield the catch-ups and rollbacks of the followers of all databases."""
     yield from _describe_catch_ups(tables)
-    for database in dict.fromkeys(tables.column("rds.standby_joined", "database").tolist()):
-        yield from _describe_missing_standby(tables, database)
     for fact in iterate_facts(tables, "rds.rewound"):
         yield Action(f"rolls back {counted(fact.records, 'log record')} on {fact.member}", fact.time_s, fact.time_s)
-
-
-def _describe_missing_standby(tables: Tables, database: str) -> Iterator[Action]:
-    """Yield each period in which a primary had no standby in its in-sync set, once the database has had one."""
-
-    def list_facts(*kinds: str) -> list[SimpleNamespace]:
-        return [fact for kind in kinds for fact in iterate_facts(tables, kind, database=database)]
-
-    ends = list_facts("rds.standby_joined", "rds.primary_stopped")
-    commits = rows(tables.columns("rds.commit_answered"), database=database, is_unreplicated=True)
-    commits_s = commits.get("time_s", np.zeros(0))
-    end_s = list_facts("rds.standby_joined")[0].time_s
-    for start in sorted(list_facts("rds.primary_ready", "rds.standby_left"), key=attrgetter("time_s")):
-        # A standby that times out before it has joined starts no new period.
-        if start.time_s < end_s:
-            continue
-        ends_s = [end.time_s for end in ends if end.epoch == start.epoch and end.time_s >= start.time_s]
-        # A paused primary stops only after its successor serves.
-        ends_s += [ready.time_s for ready in list_facts("rds.primary_ready") if ready.epoch > start.epoch]
-        end_s = min(ends_s, default=math.inf)
-        count = int(np.count_nonzero((commits_s >= start.time_s) & (commits_s <= end_s)))
-        if not count and end_s - start.time_s < _MIN_WAIT_S:
-            continue
-        committed = counted(count, "transaction") if count else "nothing"
-        yield Action(
-            text=f"runs {database} without a standby, and commits {committed}",
-            start_s=start.time_s,
-            end_s=end_s if math.isfinite(end_s) else None,
-        )
 
 
 def _describe_catch_ups(tables: Tables) -> Iterator[str]:

@@ -10,11 +10,11 @@ import numpy as np
 
 from feitian_sim.kernel.columns import among, select
 from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.incident import Effect, Incident, Span, overall_span
+from feitian_sim.kernel.incident import Effect, Period, join_periods
 from feitian_sim.kernel.intervals import Interval, lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
-from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.runtime.decisions import iterate_facts
 from feitian_sim.runtime.health import diagnose_loss, diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
@@ -409,34 +409,27 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield the RDS span of an incident timeline: from the loss of a primary until one serves, with the outcome."""
-    ended = [
-        (name, term, times_s) for name, term, times_s in _ended_terms(incident.run) if times_s[0] >= incident.start_s
-    ]
-    if not ended:
-        return
-    promoted = lossy = returned = missing = rejected = 0
-    for name, term, (from_s, _, until_s) in ended:
-        ready = rows(incident.run.columns(_READY), database=name)
-        if math.isinf(until_s):
-            missing += 1
-        elif ready["member"][term + 1] == ready["member"][term]:
-            returned += 1
-        else:
-            promoted += 1
-            lossy += bool(ready["is_lossy"][term + 1])
-        rejected_s = _times_s(incident.run, "rds.takeover_rejected", name)
-        rejected += int(np.count_nonzero((from_s <= rejected_s) & (rejected_s <= until_s)))
-    outcomes = (
-        (promoted, f"fails over to {counted(promoted, 'standby')}" + (f" ({lossy} not in sync)" if lossy else "")),
-        (returned, "waits for the same primary to return" + (f" {returned} times" if returned > 1 else "")),
-        (missing, f"leaves {counted(missing, 'database')} without a primary"),
-        (rejected, f"rejects {counted(rejected, 'takeover')}"),
-    )
-    event = ", and ".join(text for number, text in outcomes if number)
-    lost_s, _, served_s = np.array([times_s for _, _, times_s in ended]).T
-    yield overall_span("no primary", lost_s, served_s, event, Effect.OUTAGE)
+def list_periods(tables: Tables) -> Iterator[Period]:
+    """Yield the periods in which some database had no primary, and those in which a primary had no standby."""
+    failovers = [(lost_s, served_s) for lost_s, _, served_s in failover_times(tables)]
+    yield from join_periods("rds", "no primary", Effect.OUTAGE, failovers)
+    yield from join_periods("rds", "no standby", Effect.RECOVERY, _list_missing_standbys(tables))
+
+
+def _list_missing_standbys(tables: Tables) -> Iterator[Interval]:
+    """Yield the intervals in which a primary had no standby in its in-sync set, once its database has had one."""
+    for name, joined in _by_database(tables.columns("rds.standby_joined")):
+        for kind in (_READY, "rds.standby_left"):
+            for start in iterate_facts(tables, kind, database=name):
+                if start.time_s < joined["time_s"][0]:
+                    continue
+                ends_s = [*joined["time_s"][joined["epoch"] == start.epoch]]
+                ends_s += [*_times_s(tables, _STOPPED, name, epoch=start.epoch)]
+                # A paused primary stops only after its successor serves.
+                ends_s += [
+                    term.time_s for term in iterate_facts(tables, _READY, database=name) if term.epoch > start.epoch
+                ]
+                yield start.time_s, min((end_s for end_s in ends_s if end_s >= start.time_s), default=math.inf)
 
 
 def _count_cached_pages(run: MeasuredRun) -> int:

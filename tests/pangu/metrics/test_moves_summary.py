@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.timeline import timeline
+from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.pangu.rebalance.plan import Plan
 from feitian_sim.scenario import build, load, load_text
@@ -84,7 +84,7 @@ def test_rebalancing_is_timed_from_the_operation_with_its_pauses(model):
     assert result.metrics["pangu.balancing_s"] == pytest.approx(585 + 3 * 5, abs=2)
     assert "pangu.rebalance.interval" in list_shown_keys(result, "balance")
     assert format_utilisation(result).startswith("Rebalancing took 10 min and moved 1.3 GB at 2.17 MB/s")
-    assert [(link.what, link.start_s) for link in timeline(result.tables, {})[1:]] == [("rebalancing", 15)]
+    assert [(period.state, period.start_s) for period in build_timeline(result.tables).periods] == [("rebalancing", 15)]
 
 
 @both_models
@@ -126,4 +126,4 @@ def test_a_drain_has_its_duration_and_rate(model, kind):
     assert format_utilisation(result).startswith("The drain took")
     cut = run(model, *settings, "duration=45s")
     assert find_activity(cut, "drain").summary == "The drain was unfinished after 30 s and moved 200 MB at 6.67 MB/s."
-    assert timeline(cut.tables, {})[-1].end_s is None
+    assert build_timeline(cut.tables).periods[-1].end_s is None

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 import pytest
 from pydantic import ValidationError
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.incident import Incident
+from feitian_sim.kernel.incident import Period
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.runtime.decisions import Action
 from feitian_sim.services.rds.catch_up import describe_decisions
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.instances import instances_of
-from feitian_sim.services.rds.metrics import METRICS, incident_spans
+from feitian_sim.services.rds.metrics import METRICS, list_periods
 from tests.support.services.rds_harness import RdsHarness
 
 
@@ -88,15 +87,8 @@ def test_metrics_report_a_failover_part_by_part_and_the_longest_pause():
     assert 0 < found["rds.commit_latency_s.p50"] < 0.005
 
 
-@pytest.mark.parametrize(
-    ("may_lose", "returns", "cause"),
-    [
-        (False, True, r"waits for the same primary to return, and rejects \d+ takeovers?"),
-        (False, False, r"leaves 1 database without a primary, and rejects \d+ takeovers?"),
-        (True, True, r"fails over to 1 standby \(1 not in sync\)"),
-    ],
-)
-def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, cause: str):
+@pytest.mark.parametrize(("may_lose", "returns"), [(False, True), (False, False), (True, True)])
+def test_an_outage_lasts_until_a_member_may_serve(may_lose: bool, returns: bool):
     harness = RdsHarness(replication={"standby_timeout": "1s", "session": "3s"}, allow_data_loss=may_lose)
     harness.crash("db-2")
     harness.do(harness.client().transaction(lambda t: t.insert("t", (1,), {})))
@@ -106,9 +98,16 @@ def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, ca
     if returns:
         harness.boot("db-1")
         harness.run(10)
+    (outage,) = _list_periods(harness, "no primary")
+    if returns:
+        assert (outage.end_s - outage.start_s < 10) == may_lose
+    else:
+        assert outage.end_s is None
+
+
+def _list_periods(harness: RdsHarness, state: str) -> list[Period]:
     tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
-    (span,) = incident_spans(Incident(tables, 0, 0))
-    assert re.fullmatch(cause, span.event)
+    return [period for period in list_periods(tables) if period.state == state]
 
 
 def _list_actions(harness: RdsHarness) -> list[Action]:
@@ -125,10 +124,9 @@ def test_the_timeline_has_the_wait_for_a_standby(returns: bool):
     if returns:
         harness.boot("db-1")
         harness.run(10)
-    (action,) = _list_actions(harness)
-    assert action.text == "runs db without a standby, and commits nothing"
-    assert action.start_s == pytest.approx(crashed_s + 3, abs=1.5)
-    assert action.end_s == (pytest.approx(crashed_s + 11, abs=1) if returns else None)
+    (period,) = _list_periods(harness, "no standby")
+    assert period.start_s == pytest.approx(crashed_s + 3, abs=1.5)
+    assert period.end_s == (pytest.approx(crashed_s + 11, abs=1) if returns else None)
 
 
 def test_the_timeline_has_unreplicated_commits_and_their_rollback():
@@ -141,9 +139,10 @@ def test_the_timeline_has_unreplicated_commits_and_their_rollback():
     harness.run(10)
     harness.boot("db-1")
     harness.run(10)
-    first, second, rollback = _list_actions(harness)
-    assert (first.text, first.end_s) == ("runs db without a standby, and commits 1 transaction", pytest.approx(crashed_s))
-    assert second.text == "runs db without a standby, and commits nothing"
+    first, second = _list_periods(harness, "no standby")
+    assert first.end_s == pytest.approx(crashed_s)
+    assert second.end_s == pytest.approx(crashed_s + 11, abs=1)
+    (rollback,) = _list_actions(harness)
     assert rollback.text == "rolls back 1 log record on db-1"
 
 

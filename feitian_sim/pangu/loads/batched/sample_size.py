@@ -7,15 +7,15 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
+from feitian_sim.kernel.columns import select
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.request_bins import with_bins
-from feitian_sim.kernel.request_latency import select_within
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_TOTALS
 from feitian_sim.pangu.facts import Operation
 from feitian_sim.pangu.loads.batched.request_loads import RequestSource
 from feitian_sim.pangu.metrics.core import METRICS
-from feitian_sim.pangu.metrics.recovery import find_copy_periods_s
+from feitian_sim.pangu.metrics.periods import RepairRequests
 
 #: With fewer requests, a count has a standard error above 10 %.
 _MIN_SAMPLE = 100
@@ -49,7 +49,7 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
 
     if (size := measure(loads)) < _MIN_SAMPLE:
         yield Shortfall(key=REQUEST_BUDGET, reason=_describe(size, "requests", _MIN_SAMPLE), metrics=REQUEST_TOTALS)
-    repairs_s = find_copy_periods_s(tables)
+    repairs = RepairRequests(tables)
     for op in dict.fromkeys(load.config.kind for load in loads):
         own = [load for load in loads if load.config.kind == op]
         size = measure(own, op=op)
@@ -58,9 +58,10 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
             if (load_size := measure([load], load=load.name)) < _MIN_SAMPLE:
                 reason = _describe(load_size, f"requests of the load {load.name}", _MIN_SAMPLE)
                 yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="", load=load.name)
-        if len(repairs_s):
-            ended = with_bins(tables, repairs_s.ravel()).settled(Operation.kind, op=op)
-            size = measure_sample_size(select_within(ended, repairs_s))
+        if len(repairs.periods_s):
+            ended = repairs.tables.settled(Operation.kind, op=op)
+            during = select(ended, repairs.is_included(ended["start_s"], ended["time_s"])) if ended else {}
+            size = measure_sample_size(during)
             yield from _check(size, f"{op}s during repair", f"pangu.repair_{op}_latency_s")
     size = measure_sample_size(rows(requests, degraded=True, ok=True))
     yield from _check(size, "degraded reads", "pangu.degraded_read_latency_s", total="pangu.degraded_reads_count")
