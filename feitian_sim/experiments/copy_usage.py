@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from feitian_sim.experiments.bottleneck import detection_bottleneck
-from feitian_sim.experiments.results.usage import Activity, Remark, Usage, select_most_used
+from feitian_sim.experiments.results.usage import FULL, Activity, Remark, Usage, select_most_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import Tables, rows
@@ -16,9 +16,10 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import BelowMinimum, Repair, RepairLimited
 from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
 from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
-from feitian_sim.pangu.move_facts import CopyUsage, ReplicaMoved, SlotsHeld
+from feitian_sim.pangu.move_facts import CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.runtime.limitations import LINKS
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.scenario.components import DEFAULT
 
@@ -124,11 +125,15 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     cluster_keys = _find_keys(config, sections, "per_cluster") or ("pangu.repair.disk_share",)
     server_keys = _find_keys(config, sections, "per_server") or (f"pangu.{sections[0]}.per_server",)
     has_own_planner = activity == "repair" and run.scenario.components.get("repair_planner", DEFAULT) != DEFAULT
+    # Copies that wait for full hardware also keep all slots taken.
+    is_hardware_full = any(usage.max_ratio >= FULL for usage in hardware if usage.name in ("disk", *LINKS))
     for name, label, keys in (
         ("cluster_slots", "cluster's copy slots", cluster_keys),
         ("server_slots", "servers' copy slots", server_keys),
         ("starts", "starts per heartbeat", ("pangu.repair.starts_per_server",)),
     ):
+        if is_hardware_full and name != "starts":
+            continue
         # The user's class may ignore the keys.
         set_by = ("components.repair_planner",) if has_own_planner else keys
         usages.append(
@@ -156,10 +161,13 @@ def _list_copy_costs(activity: str, run: MeasuredRun, sections: tuple[str, ...],
         return
     reads = config.scheme.repair_read_count if activity == "repair" else 1
     throttle = Throttle.for_cluster(config.limits_by_section[sections[0]], run.scenario.cluster, reads)
+    limited_bytes = copy_bytes
+    if reads > 1 and (rebuilds := run.tables.total(SourceRead.kind, "rebuilds")):
+        limited_bytes = round(run.tables.total(SourceRead.kind, "size_bytes") / rebuilds)
     yield Usage(
         name="rate",
         label="rate limit of a copy",
-        mean_ratio=min(1.0, 8 * copy_bytes / throttle.mean_rate_bps / held_s),
+        mean_ratio=min(1.0, 8 * limited_bytes / throttle.mean_rate_bps / held_s),
         measure="used",
         keys=_find_rate_keys(config, sections),
     )

@@ -33,13 +33,20 @@ def measure_load(run: MeasuredRun) -> Activity:
     usages += (_measure_wait(wait, run) for wait in declared if isinstance(wait, Wait))
     usages += _list_costs(run, costs, related)
     shown = select_most_used(usages)
-    clients = tuple(
-        dotted(("load", index, load.clients_key)) for index, load in enumerate(run.scenario.load) if load.is_closed
-    )
+    clients = tuple(_list_concurrency_keys(run))
     remarks = []
     if shown and clients and not any(usage.is_capacity and usage.mean_ratio >= FULL for usage in shown):
-        remarks.append(Remark("clients", "Each client has one request open at a time", clients))
+        remarks.append(Remark("clients", "The clients limit the number of open requests", clients))
     return Activity(name="load", label="the load", usages=shown, remarks=tuple(remarks))
+
+
+def _list_concurrency_keys(run: MeasuredRun) -> Iterator[str]:
+    """Yield the keys whose product is the number of open requests of each closed load."""
+    for index, load in enumerate(run.scenario.load):
+        if load.is_closed:
+            yield dotted(("load", index, load.clients_key))
+            if load.clients_key != "outstanding" and getattr(load, "outstanding", 1) > 1:
+                yield dotted(("load", index, "outstanding"))
 
 
 def _measure_resource(

@@ -240,7 +240,6 @@ METRICS: tuple[Metric, ...] = (
         category="total",
         better="lower",
         grows_with_work=True,
-        headline=True,
     ),
     Metric(
         "hardware.cross_zone_bytes",

@@ -155,12 +155,12 @@ LIMITATIONS = (
     Limitation(
         "batched-master",
         "pangu.*_latency_s.max",
-        "if a master has failed, the slowest request would really take longer: the batched model does not wait for an "
-        "election",
+        "the slowest request may really take longer: the machine of a master went down, and the batched model does not "
+        "wait for an election",
         lambda run: (
             run.scenario.is_batched
             and run.value("pangu.requests_simulated_count") > 0
-            and run.value("hardware.machine_crashes_count") > 0
+            and run.tables.count("hardware.machine_crashed", machine=tuple(run.list_machines("pangu.master"))) > 0
         ),
     ),
     Limitation(

@@ -59,6 +59,17 @@ class SlotsHeld(Fact):
     mean_ns: int
 
 
+@fact("pangu.source_read", canonical=False)
+class SourceRead(Fact):
+    """So many finished rebuilds have read ``size_bytes`` in all from their busiest source server.
+
+    The pieces on one server share the rate limit of their copy.
+    """
+
+    rebuilds: int
+    size_bytes: int
+
+
 @fact("pangu.balance_planned", canonical=False)
 class BalancePlanned(Fact):
     """The rebalancer, or a remapping of groups, has planned ``moves`` moves. Also emitted without moves as a run ends.

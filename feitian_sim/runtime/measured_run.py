@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, TypeVar
@@ -26,6 +26,8 @@ class MeasuredRun:
     tables: Tables
     #: Returns a new object of the policy at a key such as ``pangu.placement``; None if it is unknown.
     create_policy: Callable[[str], Any] = lambda key: None
+    #: Returns the names of the machines that have a role, such as ``pangu.master``.
+    list_machines: Callable[[str], Sequence[str]] = lambda role: ()
 
     def config(self, model: type[_Config]) -> _Config:
         """Return the scenario's section of this type, or its defaults if the scenario has none."""

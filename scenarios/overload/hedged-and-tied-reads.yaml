@@ -40,7 +40,3 @@ show: [pangu.block_read_latency_s.p99, pangu.extra_disk_reads_ratio]
 sweep:
   pangu.client.tie: [false, true]
   pangu.client.hedge: [null, 95%]
-
-expected_warnings:
-  # The repair outlasts the run, so that every read is measured beside it.
-  - '"uplink traffic, up plus down" was still growing'

@@ -6,6 +6,7 @@ import re
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+import numpy as np
 import pytest
 
 import feitian_sim
@@ -121,7 +122,13 @@ def list_notes(settings: list[str], values: dict[str, float]) -> list[str]:
     loaded = load_text(BASE, overrides=list({setting.partition("=")[0]: setting for setting in settings}.values()))
     for name in values:
         loaded.metrics.split(name)
-    run = MeasuredRun(loaded.scenario, values, Tables(lambda _: {}, duration_s=100), loaded.create_policy)
+    facts = (
+        {"hardware.machine_crashed": {"machine": np.array(["r0/m0"], dtype=object)}}
+        if CRASH.keys() <= values.keys()
+        else {}
+    )
+    tables = Tables(lambda kind: facts.get(kind, {}), duration_s=100)
+    run = MeasuredRun(loaded.scenario, values, tables, loaded.create_policy, list_machines=lambda role: ["r0/m0"])
     own = [each for subsystem in loaded.scenario.measured for each in resolved(subsystem.diagnose)(run)]
     return [note.code for note in sort_diagnostics((*own, *diagnose_limitations(run, GENERAL)))]
 
@@ -238,6 +245,14 @@ def test_a_study_keeps_the_notes_of_its_variants(tmp_path: Path):
     settings = [BATCHED, DATASET, "pangu.heartbeat.timeout=10s"]
     results = feitian_sim.compare(path, vary={"pangu.replicas": [2, 3]}, overrides=settings, output=tmp_path)
     assert any("mostly empty" in text and "pangu.time_at_risk_s" in names for text, names in results.notes.items())
+
+
+@pytest.mark.parametrize(("machine", "is_master"), [("r0/m0", True), ("r3/m1", False)])
+def test_the_missing_election_is_noted_only_if_the_machine_of_a_master_went_down(machine: str, is_master: bool):
+    fault = f"faults=[{{kind: machine-crash, at: 1s, target: {{machine: {machine}}}}}]"
+    reads = "load=[{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 1/s}}]"
+    result = build(load_text(BASE, overrides=[BATCHED, DATASET, fault, reads])).run()
+    assert ("batched-master" in [diagnostic.code for diagnostic in result.diagnostics]) == is_master
 
 
 @pytest.mark.parametrize("model", ["explicit", "batched"])

@@ -102,6 +102,48 @@ def test_a_shared_limit_is_one_that_all_runs_reached(tmp_path):
     assert describe_shared_limit(folders) == describe_shared_limit([]) == describe_shared_limit([tmp_path]) == ""
 
 
+def test_a_shared_wait_for_detection_is_named_before_the_limits_of_a_short_repair(tmp_path):
+    orders = ("fifo", "priority")
+    results = [run("pangu.heartbeat.timeout=3m", "duration=6m", f"pangu.repair.order={order}") for order in orders]
+    folders = [store(result, tmp_path / order) for result, order in zip(results, orders, strict=True)]
+    assert describe_shared_limit(folders).endswith("before repair could work: pangu.heartbeat.timeout = 3m.")
+
+
+def test_slots_are_not_listed_beside_a_full_link():
+    result = run("cluster.machine.nic=100Mbit/s", "pangu.repair={per_cluster: null, per_server: 2}")
+    usages = {usage.name: usage.max_ratio for usage in find_activity(result, "repair").usages}
+    assert usages["nic"] > 0.9
+    assert not {"cluster_slots", "server_slots"} & set(usages)
+
+
+@both_models
+def test_the_pieces_on_one_server_share_the_rate_limit_of_a_rebuild(model):
+    result = run(
+        f"pangu.model={model}",
+        "cluster.racks=3",
+        "cluster.machine.disks=5",
+        "pangu.redundancy=rs-8-4",
+        "pangu.chunk_size=10MB",
+        "pangu.dataset={bytes: 800MB, file_size: 80MB}",
+        "pangu.repair={rate: 5MB/s, dispatch_cost: 0s}",
+        "faults=[{kind: disk-fail, at: 5s, target: {disk: r1/m0/d3}}]",
+    )
+    # Eight reads from three servers take at least three pieces from one of them: 6 s, not the 2 s of one piece.
+    usages = {usage.name: usage.mean_ratio for usage in find_activity(result, "repair").usages}
+    assert usages["rate"] > 0.85
+
+
+def test_the_open_requests_of_a_client_are_named_with_their_key():
+    text = """
+    name: open-requests
+    duration: 5s
+    cluster: {racks: 5, machines_per_rack: 1, machine: {disk: ssd-1tb}}
+    nuwa: {}
+    load: [{kind: nuwa, ratios: {put: 1}, clients: 2, outstanding: 8, limit: 200}]
+    """
+    assert "open requests: load[0].clients = 2, outstanding = 8." in format_utilisation(build(load_text(text)).run())
+
+
 def test_copies_that_fail_are_not_blamed_on_a_dispatch_cost_of_zero():
     result = build(load(TEST_DATA / "statements" / "limit-blames-zero-dispatch-cost.yaml")).run()
     assert list_remarks(result, "repair") == ["retries"]

@@ -8,7 +8,7 @@ from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR
 from feitian_sim.pangu.copy_meter import QUEUES, CopyMeter, emit_copy_usage
-from feitian_sim.pangu.move_facts import SlotsHeld
+from feitian_sim.pangu.move_facts import SlotsHeld, SourceRead
 
 _LANES = {"repair": REPAIR, "drain": DRAIN, "balance": BALANCE}
 
@@ -79,3 +79,5 @@ class UsageMonitor:
             emit_copy_usage(self._datacenter, activity, active_ns, waited_ns, (self._copies, self._jobs, self._requests))
             if lane.pieces:
                 self._datacenter.sim.emit(SlotsHeld(activity, round(lane.held_s / lane.pieces * SECOND)))
+            if lane.pieces and number == REPAIR:
+                self._datacenter.sim.emit(SourceRead(rebuilds=int(lane.pieces), size_bytes=round(lane.source_bytes)))

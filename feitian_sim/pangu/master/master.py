@@ -81,7 +81,7 @@ from feitian_sim.pangu.messages.master import (
     UndeleteFile,
 )
 from feitian_sim.pangu.messages.stripes import AddStripe, CommitStripe, EncodeStripe, RebuildPiece
-from feitian_sim.pangu.move_facts import ReplicaMoved
+from feitian_sim.pangu.move_facts import ReplicaMoved, SourceRead
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Rebalancer
@@ -526,6 +526,7 @@ class Master:
             effects.append(
                 Emit(PieceRebuilt(clone.chunk, stripe, piece, reply.length_bytes, len(clone.reads), read_bytes))
             )
+            effects.append(Emit(SourceRead(rebuilds=1, size_bytes=clone.count_max_source_bytes())))
         return effects
 
     def _try_later(self, clone: Clone, now_ns: int) -> None:

@@ -430,6 +430,7 @@ def _add_totals(lane: Lane, copy: Copy, pieces: int, size_bytes: int, queued_ns:
     lane.last_ns = now_ns
     rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
     lane.held_s += pieces * ((now_ns - copy.started_ns) / 1e9) / rounds
+    lane.source_bytes += pieces * float(copy.max_read_bytes)
     lane.waited_s += pieces * ((_compute_mean_end_ns(copy, now_ns) - queued_ns) / 1e9)
 
 

@@ -49,6 +49,15 @@ class Clone:
             return [self.source]
         return list(dict.fromkeys(self.stripe.servers[piece] for piece in self.reads or ()))
 
+    def count_max_source_bytes(self) -> int:
+        """Return the most bytes that it reads from one server."""
+        if self.stripe is None or not self.reads:
+            return self.length_bytes
+        bytes_by_server = dict.fromkeys(self.helpers, 0)
+        for piece, ranges in self.reads.items():
+            bytes_by_server[self.stripe.servers[piece]] += sum(length_bytes for _, length_bytes in ranges)
+        return max(bytes_by_server.values())
+
 
 class _Live(NamedTuple):
     """The number of live servers, and the cluster's repair slots that follow from them."""
