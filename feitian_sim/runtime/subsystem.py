@@ -269,8 +269,6 @@ class Subsystem:
     #: The metrics that measure what the summary's table of loads shows for its loads, as shell patterns separated by
     #: spaces. A limitation of one of them is noted below that table.
     load_metrics: str = ""
-    #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.kernel.incident.Incident`.
-    timeline: Reference | None = None
     #: Yields each :class:`~feitian_sim.kernel.incident.Period` of the system, from the tables of a finished run.
     periods: Reference = lambda tables: ()
     #: Yields what it decided, from the tables of a finished run: an :class:`~feitian_sim.runtime.decisions.Action` for

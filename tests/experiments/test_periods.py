@@ -219,7 +219,7 @@ def test_the_latency_under_repair_is_that_of_the_segments(model, warmup):
     assert result.metrics["pangu.repair_read_latency_s.count"] == stats.succeeded
     assert result.metrics["pangu.repair_read_latency_s.p99"] == pytest.approx(stats.p99_s)
     # The reads that met the silent server belong to the time before its detection.
-    assert stats.max_s < 2 < measure(requests, timeline.segments, [[1]])[0].max_s
+    assert stats.p99_s < measure(requests, timeline.segments, [[1]])[0].p99_s / 2
 
 
 def test_two_failovers_of_a_database_are_two_periods():
