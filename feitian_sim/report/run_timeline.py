@@ -48,7 +48,8 @@ def _count_triggers(triggers: Sequence[Trigger]) -> list[str]:
 def _tabulate_periods(answer: Answer, title: str) -> Table:
     by_state: dict[tuple[str, str], list[Period]] = {}
     # Of states that start together, that of the highest layer comes first.
-    for period in sorted(reversed(answer.timeline.periods), key=lambda period: period.start_s):
+    top_down = reversed(answer.timeline.periods)
+    for period in sorted(top_down, key=lambda period: period.start_s):
         by_state.setdefault((period.system, period.state), []).append(period)
     totals_s = []
     maxima_s = []

@@ -14,13 +14,13 @@ from feitian_sim.api import execution
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.answer import default_headlines
-from feitian_sim.experiments.answer.requests import window_stats
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.renderers.terminal import format_footer, format_screen
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from tests.support.load_requests import requests_at
+from tests.support.load_requests import measure_whole_run
 from tests.support.paths import REPOSITORY
 from tests.support.studies import run
 
@@ -65,8 +65,8 @@ def test_the_sections_come_in_order_and_before_the_figures(
         "What do",
         "PASS",
         "At 10 s, machine r3/m0 crashes and is down",
-        "Pangu (storage)",
-        "until detection",
+        "Pangu: replicas missing",
+        "in force",
         "Note",
     )
     assert sorted(parts, key=before_drawing[0].index) == list(parts)
@@ -80,9 +80,9 @@ def test_a_load_has_its_rate_before_and_during_the_incident(incident: Path, caps
     _run(incident, "--no-figures", "--json")
     answer = json.loads(capsys.readouterr().out)["answer"]
     (load,) = answer["loads"]
-    assert answer["incident_s"][0] == 10
-    assert [load[window]["rate_per_s"] for window in ("before", "during")] == pytest.approx([2, 2], rel=0.1)
-    assert [load[window]["errors"] for window in ("before", "during")] == [0, 0]
+    assert answer["timeline"]["triggers"][0]["start_s"] == 10
+    assert [stats["rate_per_s"] for stats in (load["segments"][0], load["total"])] == pytest.approx([2, 2], rel=0.1)
+    assert load["total"]["errors"] == 0
 
 
 @pytest.mark.slow
@@ -125,7 +125,7 @@ def test_a_failed_expectation_suggests_why(incident: Path, capsys: pytest.Captur
 def test_a_large_answer_fits_on_the_screen(incident: Path) -> None:
     folder = run(incident, output=incident.parent / "out").directory
     summary = json.loads((folder / "summary.json").read_bytes())
-    summary["answer"]["timeline"] *= 10
+    summary["answer"]["timeline"]["triggers"] *= 10
     summary["answer"]["loads"] *= 20
     (folder / "summary.json").write_text(json.dumps(summary))
     report = build_report(folder)
@@ -144,10 +144,13 @@ def test_the_tour_stalls_until_detection_with_or_without_an_election(
     screen = capsys.readouterr().out
     assert len(screen.splitlines()) <= 35
     assert "--all" not in screen
-    assert ("elects a new leader" in screen) == has_election
-    assert re.search('Load "serving" +before +until detection +during repair +after\n', screen)
-    before, undetected, repairing, after = map(float, screen.partition("requests per second")[2].split()[:4])
-    assert undetected < repairing < min(before, after)
+    assert ("Nuwa: no leader" in screen) == has_election
+    segments = Results(tmp_path).segments
+    lengths_s = segments.end_s - segments.start_s
+    answers = (segments.answers_per_s * lengths_s).tolist()
+    repair = segments.in_force.tolist().index("#1, repair")
+    before, repairing, after = segments.answers_per_s[[0, repair, len(segments) - 1]]
+    assert sum(answers[1:repair]) / sum(lengths_s[1:repair]) < repairing < min(before, after)
 
 
 @pytest.mark.slow
@@ -172,17 +175,6 @@ def test_headlines_leave_out_idle_subsystems_and_keep_zero_losses_after_an_incid
     assert default_headlines(metrics, values, after_incident=True) == ["high.work", "low.lost", "low.work"]
 
 
-def test_a_request_that_spans_the_fault_belongs_to_the_incident() -> None:
-    """The fault is at 10 s. One request ends before it, one spans it, one fails, and one never ends."""
-    requests = requests_at([0.0, 9.0, 11.0, 12.0], [1.0, 14.0, 12.0, np.inf], [False, False, True, False], run_s=30.0)
-    before, during = window_stats(requests, 0.0, 10.0, ended_only=True), window_stats(requests, 10.0, 20.0)
-    assert before is not None
-    assert during is not None
-    assert (before.rate_per_s, before.errors, before.max_s) == (0.1, 0, 1.0)
-    assert (during.rate_per_s, during.errors, during.open, during.max_s) == (0.1, 1, 1, 18.0)
-    assert isinstance(during.latency("max_s"), AtLeast)
-
-
 def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -> None:
     """NoSuchKey is an answer. A request that fails fast counts as at least as slow as the slowest answer."""
     facts = {
@@ -195,7 +187,7 @@ def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -
     tables = Tables(lambda kind: facts if kind == "oss.operation" else {}, duration_s=3.0)
     requests = requests_of(tables, "web", ["oss.operation"], SUBSYSTEMS)
     assert requests is not None
-    stats = window_stats(requests, 0.0, 3.0)
+    stats = measure_whole_run(requests)
     assert stats is not None
     assert (stats.succeeded, stats.errors, stats.p50_s) == (2, 1, 0.5)
 
@@ -243,14 +235,16 @@ def _zone_loss(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str, f
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_misplaced_chunks_are_in_the_timeline(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str) -> None:
     out = _zone_loss(tmp_path, capsys, model, "kind: zone-loss, target: {zone: z1}")
-    assert re.search(r"> \d+ s Pangu \(storage\) leaves 10 chunks in too few racks or zones", out)
+    assert re.search(r"Pangu: replicas misplaced [\d.]+ s 1 > \d+ s", out)
     assert "redundancy was back" not in out
     assert "% full at the end" in out
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", ["zone-loss", "rack-power-loss, by: zone, duration: 2m"])
-def test_a_lost_majority_is_named_as_the_cause(tmp_path: Path, capsys: pytest.CaptureFixture[str], kind: str) -> None:
+def test_a_lost_majority_leaves_no_leader_and_no_master(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], kind: str
+) -> None:
     out = _zone_loss(tmp_path, capsys, "explicit", f"kind: {kind}, target: {{zone: z0}}")
-    assert "no working quorum of Nuwa or the masters" in out
-    assert "no quorum to elect a leader" in out
+    assert re.search(r"Nuwa: no leader 10 s 1 (> 290|12\d) s", out)
+    assert re.search(r"Pangu: no master 10 s 1 (> 290|1[23]\d) s", out)

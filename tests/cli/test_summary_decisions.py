@@ -31,7 +31,7 @@ def test_the_sentences_of_a_subsystem_are_limited():
 
 def test_only_actions_are_rows_of_the_timeline():
     answer = Answer(decisions=(Decision("odps", "q: map join"), Decision("ace", "scales shop", 30.0, 30.0)))
-    assert [row.cells for row in describe_timeline(answer, 100.0).rows] == [["30 s", "ACE (web hosting)", "scales shop"]]
+    assert [row.cells for row in describe_timeline(answer)[-1].rows] == [["30 s", "ACE (web hosting)", "scales shop"]]
     assert [row.cells for row in describe_other_decisions(answer, "").rows] == [("ODPS (SQL analytics)", "q: map join")]
 
 

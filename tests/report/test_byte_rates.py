@@ -38,11 +38,11 @@ def _run(*overrides):
 @pytest.mark.slow
 def test_nothing_is_read_while_every_server_is_paused():
     loaded, result = _run(_SMALL, _PAUSE)
-    reads = collect_lines(result, "throughput")["throughput", "read"]
+    reads = collect_lines(result, "throughput")["readers", ""]
     assert reads.y[(reads.x >= 11) & (reads.x < 30)].tolist() == [0] * 19
     assert np.mean(reads.y[:-1]) == pytest.approx(result.metrics["pangu.read_bytes_per_s"], rel=0.005)
     summary = collect_answer(loaded, result)
-    assert summary.loads[0].before.rate_per_s == pytest.approx(20, rel=0.2)
+    assert summary.loads[0].segments[0].rate_per_s == pytest.approx(20, rel=0.2)
     assert summary.loads[0].phases[0].rate_per_s < 0.2
     assert summary.phases[0].spans_s == ((10, 30),)
 
@@ -72,7 +72,7 @@ def test_a_read_that_outlasts_the_run_has_the_throughput_of_its_disks(model):
     disk_rate = result.tables.growth("hardware.traffic", "bytes", link_class="disk-read") / 6
     assert disk_rate > 50e6
     assert result.metrics["pangu.read_bytes_per_s"] == pytest.approx(disk_rate, rel=0.02)
-    assert collect_lines(result, "throughput")["throughput", "read"].y[4:] == pytest.approx(disk_rate, rel=0.1)
+    assert collect_lines(result, "throughput")["reader", ""].y[4:] == pytest.approx(disk_rate, rel=0.1)
 
 
 @pytest.mark.parametrize("model", _MODELS)
@@ -81,7 +81,7 @@ def test_a_copy_that_outlasts_the_run_moves_at_its_rate_limit(model):
     running = result.tables.last("pangu.repair_queue", "running")
     assert running
     assert not result.tables.count("pangu.repair")
-    assert collect_lines(result, "repair")["repair", "repair"].y[-5:] == pytest.approx(running * 0.5e6, rel=0.01)
+    assert collect_lines(result, "recovery")["repair", "repair"].y[-5:] == pytest.approx(running * 0.5e6, rel=0.01)
     assert collect_curves(result)["Repair traffic"].values["repairs"][-5:] == pytest.approx(running * 0.5e6, rel=0.01)
 
 
@@ -101,7 +101,7 @@ def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, nam
 
 def test_dropped_arrivals_count_as_the_slowest_requests():
     _, result = _run(_SMALL, _PAUSE, "load[0].max_in_flight=10")
-    median, slowest_s = collect_lines(result, "latency")["read", "p50"], result.metrics["pangu.read_latency_s.max"]
+    median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
     assert median.y[(median.x > 15) & (median.x < 30)].tolist() == [slowest_s] * 3
     assert np.nanmax(collect_curves(result)["Median latency"].values["readers"]) == slowest_s
 

@@ -4,8 +4,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from feitian_sim.kernel.incident import Segment
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.segment_stats import WindowStats, measure
 
 
 def requests_at(start_s: Sequence[float], end_s: Sequence[float], failed: Sequence[bool], run_s: float) -> LoadRequests:
@@ -14,3 +16,8 @@ def requests_at(start_s: Sequence[float], end_s: Sequence[float], failed: Sequen
     ends_s = np.minimum(end_s, run_s)
     labels = {"load": names, "op": names}
     return LoadRequests(tables, {}, labels, np.array(start_s), ends_s, np.array(failed), np.isinf(end_s))
+
+
+def measure_whole_run(requests: LoadRequests) -> WindowStats | None:
+    """Return the statistics of a load in a run of one segment."""
+    return measure(requests, [Segment(start_s=0.0, end_s=requests.tables.duration_s)], [[0]])[0]

@@ -140,7 +140,7 @@ class StudyFolder:
             return pd.DataFrame(columns=list(SEGMENT_COLUMNS))
         self._check_hash(path)
         texts = dict.fromkeys(("variant", "load", "in_force", "lower_bounds"), str)
-        return pd.read_csv(path, converters=texts, float_precision="round_trip")
+        return pd.read_csv(path, converters=texts)
 
     def _check_hash(self, path: Path) -> None:
         about = self.manifest.get("files", {}).get(path.relative_to(self.directory.absolute()).as_posix())

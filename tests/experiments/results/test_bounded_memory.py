@@ -19,8 +19,7 @@ from feitian_sim.kernel import EnvironmentFailure, FactTables, columns, interval
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.metric import Durations, Tables, measure, upper_bound
 from feitian_sim.pangu.facts import Operation
-from feitian_sim.report.figures import latency, operations
-from feitian_sim.report.latency_samples import latencies
+from feitian_sim.report.run_curves import reduce_run
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import library
 from tests.tools.benchmarks.memory import READS, TABLE_READS
@@ -177,9 +176,8 @@ def test_metrics_summary_and_figures_take_under_50_bytes_a_request(
         def present() -> None:
             values = measure(library(loaded.scenario.measured), run)
             assert values[f"{kind.partition('.')[0]}.read_latency_s.p50"] == pytest.approx(0.5, abs=0.02)
-            assert answer_of(loaded, folder, run, values).loads[0].before
-            latency.percentile_curves((run,), latencies(kind, op="read"), windows)
-            operations.throughput((run,), "read", windows)
+            assert answer_of(loaded, folder, run, values).loads[0].total
+            assert reduce_run(run, [kind]).percentiles
 
         return _peak_bytes(present)
 

@@ -140,10 +140,12 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     assert any(
         f"raise pangu.max_pieces. Withheld: {AT_RISK}" in warning for warning in feitian_sim.load(path.parent).warnings
     )
-    assert summary["answer"]["timeline"] == []
+    assert {period["effect"] for period in summary["answer"]["timeline"]["periods"]} <= {"detection"}
     data = RunData(path.parent)
     assert "raise pangu.max_pieces" in found_text(data.expectations[0])
-    assert "withheld" in gallery(data).omitted["recovery"]
+    figures = gallery(data)
+    assert "withheld" in figures.omitted["redundancy"]
+    assert {row[:2] for row in figures.drawings[0].rows if row[0] in ("redundancy", "repair") or "Pangu" in row[1]} == set()
 
 
 @pytest.mark.slow

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.answer.requests import window_stats
 from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.runtime.load_requests import LoadRequests
+from tests.support.load_requests import measure_whole_run
 from tests.support.pangu.batched_runs import MIB_S, ONE_CHUNK, ONE_DISK, SEEK_S, count, mean_s, reads, run
 from tests.support.pangu.batched_writes import assert_balanced
 
@@ -80,6 +80,6 @@ def test_expiry_in_windows_keeps_the_counts_balanced_through_losses_and_degraded
 def test_only_an_open_load_has_a_backlog(model, load, is_backlog):
     tables = run([load], {**ONE_CHUNK, "model": model}, cluster=ONE_DISK, duration="4s").tables
     requests = LoadRequests.of_any_kind(with_bins(tables), "get", ["pangu.operation"])
-    assert (window_stats(requests, 0, 4).offered_per_s is not None) == is_backlog
+    assert (measure_whole_run(requests).offered_per_s is not None) == is_backlog
     assert requests.latency(requests.load == "get").has_backlog == is_backlog
     assert tables.durations([0.1], "pangu.operation").has_backlog == is_backlog

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.phases import missing_over_time
 from feitian_sim.scenario import build, load_text
 
 #: Each of three servers has all 16 chunks, so nothing can be repaired.
@@ -29,8 +28,10 @@ SERVER = "target: {machine: r2/m0, role: pangu.chunkserver}"
 )
 def test_the_replicas_of_a_server_that_does_not_serve_are_missing_but_not_lost(model: str, fault: str):
     result = build(load_text(THREE, overrides=[f"pangu.model={model}", f"faults=[{{at: 20500ms, {fault}}}]"])).run()
-    times_s, chunks = missing_over_time(result.tables)
-    assert chunks.tolist() == [16 * (time_s > 20.5) for time_s in times_s]
+    chunks = dict.fromkeys(result.tables.column("pangu.redundancy", "time_s").tolist(), 0)
+    for time_s, missing, count in result.tables.rows("pangu.redundancy", "time_s", "missing", "chunks"):
+        chunks[time_s] += count * (missing > 0)
+    assert chunks == {time_s: 16 * (time_s > 20.5) for time_s in chunks}
     metrics = result.metrics
     assert metrics["pangu.time_at_risk_s"] == pytest.approx(39.5)
     assert metrics["pangu.under_replicated_chunks_count"] == metrics["pangu.replicas_missing_count"] == 16

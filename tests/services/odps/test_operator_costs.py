@@ -10,7 +10,6 @@ from typing import Any
 import pyarrow as pa
 import pytest
 
-from feitian_sim.experiments.answer.requests import window_stats
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text
 from feitian_sim.services.odps.compiler import Compiled, Compiler
@@ -23,6 +22,7 @@ from feitian_sim.services.odps.query_job import JobBuilder, StageCost
 from feitian_sim.services.odps.records import Partition, partition_id
 from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.odps.tables import first_table
+from tests.support.load_requests import measure_whole_run
 from tests.support.paths import TEST_DATA
 from tests.support.services.odps_harness import OdpsHarness
 from tests.support.services.stage_runner import check
@@ -258,7 +258,7 @@ def test_all_pairs_take_hours_and_an_oversized_map_join_fails() -> None:
         "(6.4 GB), and odps.worker.memory is 2.15 GB: raise it, or join on equal keys, without a hint and above "
         "odps.broadcast_threshold"
     )
-    row = window_stats(load_requests(tables).of_load("too-large"), 0, 1200)
+    row = measure_whole_run(load_requests(tables).of_load("too-large"))
     assert (row.errors, row.succeeded, row.rate_per_s) == (1, 0, 0)
 
 

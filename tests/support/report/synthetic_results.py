@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import json
+import shutil
 from pathlib import Path
 
 import numpy as np
 
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel.tables import Column, write_columns
 
 DURATION_S = 3600.0
@@ -80,7 +84,6 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
             },
         ],
     }
-    (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
     for run in range(runs):
         path = folder / "runs" / "base" / f"run={run:04d}"
         if eventful:
@@ -89,8 +92,12 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
             path.mkdir(parents=True)
             (path / "DONE").touch()
         (path / "summary.json").write_text(json.dumps({"duration_s": DURATION_S, "warmup_s": 60}), encoding="utf-8")
+    first = stored_tables(folder / "runs" / "base" / "run=0000", DURATION_S, warmup_s=60.0)
+    summary["answer"] = Answer(timeline=build_timeline(first), warmup_s=60.0, duration_s=DURATION_S).document()
+    (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
     if baseline:
         write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)
+        shutil.copy(folder / "runs" / "base" / "run=0000" / "summary.json", folder / "runs" / "baseline" / "run=0000")
     return folder
 
 
@@ -105,6 +112,8 @@ def write_run(folder: Path, seed: int, faulty: bool) -> None:
     if faulty:
         tables |= _faults() | {"pangu.repair": _repairs(chance), "pangu.repair_queue": _queue()}
         tables["pangu.redundancy"] = _redundancy()
+        changes_s = np.array([FAULT_S, RESTORED_S])
+        tables["pangu.at_risk"] = {"time_s": changes_s, "since_s": changes_s, "groups": np.array([4000, 0])}
     for kind, columns in tables.items():
         write_columns(folder / "facts" / f"{kind}.parquet", columns)
     (folder / "DONE").write_text("", encoding="utf-8")
