@@ -6,7 +6,7 @@ only if they differ between runs: a constant metric says nothing about a sweep a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.kernel.metric import Metric
@@ -25,6 +25,27 @@ PARTS = (
     "zhongkui",
     "hardware",
 )
+#: The results of a drain, a rollout, alarms and rebalancing.
+_REBALANCING = ("pangu.balancing_s", "pangu.balance_moved_bytes")
+_SUBJECTS = (
+    ("pangu.drain_s.max", "fuxi.machine_drain_s.max"),
+    ("dayu.rollout_s.max", "dayu.rolled_back_count", "dayu.stopped_count"),
+    ("shennong.detect_s.p50", "shennong.false_alarms_per_machine_day", "shennong.missed_count"),
+    _REBALANCING,
+)
+
+
+def list_subject_values(runs: Collection[Mapping[str, float]]) -> tuple[str, ...]:
+    """Return the values with which a study of a drain, a rollout, alarms or rebalancing opens; empty for any other.
+
+    ``runs`` has the metrics of each run. Where replicas were missing, rebalancing is only the aftermath of a failure.
+    """
+    has_failures = any(values.get("pangu.time_at_risk_s") for values in runs)
+    for subject in _SUBJECTS:
+        names = tuple(name for name in subject if any(values.get(name) for values in runs))
+        if names and not (subject is _REBALANCING and has_failures):
+            return names
+    return ()
 
 
 def select_metrics(

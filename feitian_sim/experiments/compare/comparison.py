@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import Goal, expectation_label, goal_of, main_values, ranked, value_names
+from feitian_sim.experiments.answer.shown_metrics import list_subject_values
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.compare import storage
 from feitian_sim.experiments.compare.comparison_answer import Answer, answer_of
@@ -166,8 +167,15 @@ class Comparison:
 
     @cached_property
     def shown_first(self) -> tuple[str, ...]:
-        """The names of the metric values that ``objective`` and ``show`` select for display first."""
-        return value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
+        """The names of the metric values that ``objective`` and ``show`` select for display first, or ``subject``."""
+        return self.subject or value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
+
+    @cached_property
+    def subject(self) -> tuple[str, ...]:
+        """The results of the drain, rollout, alarms or rebalancing that is studied, unless the user names others."""
+        if self.objective or self.selected or self.show:
+            return ()
+        return list_subject_values([values for runs in self.runs.values() for values in runs.values()])
 
     @cached_property
     def requested(self) -> set[str]:

@@ -102,10 +102,14 @@ def answer_of(comparison: Comparison) -> Answer:
         format_gap(comparison, shown_gaps[goal]) if goal in shown_gaps else format_means(comparison, goal)
         for goal in (shown if not sameness or len(shown) > _MAX_LISTED else ())
     ]
+    opening = [sameness]
+    if comparison.subject:
+        opening += statements
+        statements = []
     statements += describe_unmeasured(comparison)
     statements += [format_means(comparison, goal) for goal in unproven]
     statements += [format_gap(comparison, gap) for gap in main]
-    sentences = [sameness, *describe_expectations(comparison)]
+    sentences = [*opening, *describe_expectations(comparison)]
     if advice.finds_no_difference:
         sentences += [*statements, "" if sameness else advice.sentence]
     else:
@@ -427,6 +431,8 @@ def _diagnose(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[st
     unfinished = [
         (goal, label)
         for goal in goals
+        # A failed request makes a load's latency a lower bound, however long the run.
+        if not (goal.metric in comparison.derived and "_latency_s." in goal.metric)
         for label in finished
         if (cell := comparison.cell(goal.metric, label)) and upper_bound(cell.estimate.value) > cell.estimate.value
     ]

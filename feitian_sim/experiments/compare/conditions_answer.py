@@ -92,7 +92,7 @@ def summarize_conditions(comparison: Comparison) -> Answer:
             cited[finding.condition].append(ranking.goal.metric)
     asked = [ranking for ranking in asked if ranking.findings or comparison.shown_first]
     if asked:
-        sentences.append(_describe_first(comparison, asked[0]))
+        sentences.insert(0 if comparison.subject else len(sentences), _describe_first(comparison, asked[0]))
         sentences.append(_join_clauses([_describe_briefly(ranking) for ranking in asked[1:]]))
     sentences.append(_describe_unasked([ranking for ranking in unasked if ranking.goal.concern or runs >= MIN_RUNS]))
     sentences += [*describe_unmeasured(comparison), *describe_hazards(comparison)]

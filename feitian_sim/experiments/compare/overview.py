@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.compare import storage
+from feitian_sim.experiments.compare.clients import name_duration
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.kernel.phrases import capitalize
 
@@ -48,7 +49,7 @@ def list_groups(document: Part) -> list[Group]:
         metrics = _fill_up(document, columns, metrics, document["goals"], _TABLE_ROWS)
         rebuilt = _select(document, columns, [storage.DATA_LOST, storage.REBUILT, storage.REPAIR_TRAFFIC])
         metrics += [metric for metric in rebuilt if metric not in metrics and _has_amount(metric, columns)]
-        return [Group("", columns, metrics)]
+        return [Group("", columns, _add_durations(document, metrics))]
     surveyed = [metric["name"] for metric in document["metrics"] if metric["is_surveyed"]]
     layouts = []
     groups = []
@@ -70,8 +71,21 @@ def list_groups(document: Part) -> list[Group]:
         if not standard:
             others = [name for name in document["goals"] if name not in surveyed]
             metrics = _fill_up(document, labels, metrics, others, _GROUP_ROWS)
-        groups.append(Group(capitalize(condition["name"]), labels, metrics))
+        groups.append(Group(capitalize(condition["name"]), labels, _add_durations(document, metrics)))
     return [*layouts, *groups]
+
+
+def _add_durations(document: Part, metrics: Sequence[Part]) -> list[Part]:
+    """Put the values that were measured during some background work together, after its duration."""
+    by_name = {metric["name"]: metric for metric in document["metrics"]}
+    blocks: dict[str, list[Part]] = {}
+    for metric in metrics:
+        duration = name_duration(metric["name"])
+        first = by_name.get(duration, metric)
+        block = blocks.setdefault(first["name"], [first])
+        if metric not in block:
+            block.append(metric)
+    return [metric for block in blocks.values() for metric in block]
 
 
 def _list_standard_rows(document: Part, labels: Sequence[str]) -> list[str]:

@@ -681,10 +681,10 @@ def _needs_runs(line: Expectation, runs: Sequence[Mapping[str, float]]) -> bool:
 
 
 def _during_repair(metrics: Mapping[str, float]) -> dict[str, float]:
-    """Raise each latency to that during the repair, so that the quiet end of a run does not improve it."""
+    """Take mean latencies and percentiles from the run's own repair: the quiet end of a run would improve them."""
     return {
-        name: max(value, metrics.get(name.replace("pangu.", "pangu.repair_", 1), value))
-        if "_latency_s." in name and not name.endswith("count")
+        name: metrics.get(name.replace("pangu.", "pangu.repair_", 1), value)
+        if "_latency_s." in name and not name.endswith(("count", "open", "max"))
         else value
         for name, value in metrics.items()
     }

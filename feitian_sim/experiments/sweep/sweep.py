@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.experiments.answer.goals import goal_of, ranked, value_names
 from feitian_sim.experiments.answer.sameness import describe_sameness
-from feitian_sim.experiments.answer.shown_metrics import select_metrics
+from feitian_sim.experiments.answer.shown_metrics import list_subject_values, select_metrics
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
@@ -169,12 +169,18 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     return key + _ENDINGS[unit], cells
 
 
-def _list_asked(study: Study) -> list[str]:
-    """Return the metric values of ``show``, or else the expected ones and the headlines."""
+def _list_first(study: Study, outcomes: Outcomes) -> tuple[str, ...]:
+    """Return the metric values of ``show``, or else those of the study's subject, such as a drain."""
+    show = value_names(study.base.scenario.show, library())
+    return show or list_subject_values([record.metrics for _, record in outcomes.records])
+
+
+def _list_asked(study: Study, outcomes: Outcomes) -> list[str]:
+    """Return the metric values that come first, or else the expected ones and the headlines."""
     expected = [expectation.metric for expectation in study.base.expectations]
     headlines = ranked(declared(), expected, study.axes, differs=lambda _: True)
     goals = [name for name in headlines if name in expected or goal_of(name, library()).better]
-    return list(value_names(study.base.scenario.show, library()) or goals)
+    return list(_list_first(study, outcomes) or goals)
 
 
 def _describe_sameness(study: Study, outcomes: Outcomes, units: Mapping[str, str]) -> str:
@@ -182,12 +188,12 @@ def _describe_sameness(study: Study, outcomes: Outcomes, units: Mapping[str, str
         {record.run: values for record, values in zip(records, list_reported(records), strict=True)}
         for records in outcomes.by_point.values()
     ]
-    return describe_sameness(variants, [goal_of(name, library()) for name in _list_asked(study)], units)
+    return describe_sameness(variants, [goal_of(name, library()) for name in _list_asked(study, outcomes)], units)
 
 
 def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[str, Any]:
     base, finished = study.base, [record for _, record in outcomes.records]
-    show = value_names(base.scenario.show, library())
+    show = _list_first(study, outcomes)
     expected = [*show, *(rule.metric for rule in base.expectations)]
     return {
         "schema_version": SCHEMA_VERSION,
@@ -199,7 +205,7 @@ def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[st
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
         "shown": list(select_metrics(expected, study.axes, declared(), finished)),
-        "asked": [name for name in _list_asked(study) if any(record.metrics.get(name) for record in finished)],
+        "asked": [name for name in _list_asked(study, outcomes) if any(record.metrics.get(name) for record in finished)],
         "sameness": _describe_sameness(study, outcomes, units),
         "sharing_layout": [point.label for point, variant in study.variants.items() if variant.scenario.shares_layout],
         "points": [

@@ -367,7 +367,7 @@ def _explain_columns(decision: Decision) -> Iterator[str]:
     if any(candidate.time_at_risk_s is not None for candidate in candidates):
         yield f"The time at risk lasts from {decision.incident} until redundancy is back."
     if any(candidate.p99_s for candidate in candidates):
-        yield "The latency is measured meanwhile."
+        yield "The latency is measured during the repair."
     if any(variant.screened or candidate.screened for variant, candidate in _list_rows(decision)):
         yield "Values with ~ or ≥ come from formulas, not from simulation."
 

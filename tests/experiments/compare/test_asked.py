@@ -17,6 +17,7 @@ from feitian_sim.experiments.compare.overview import write_overview
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.report.kinds import sweep
 from feitian_sim.report.kinds.compare import describe_comparison
 from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.scenario.metrics import declared
@@ -208,10 +209,47 @@ def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Pa
         "faults": [{"kind": "machine-loss", "at": "15s", "target": {"role": "rds.primary"}}],
     }
     results = feitian_sim.compare(scenario, {"rds.defaults.replication.session": ["4s", "15s"]}, runs=1, output=tmp_path)
-    tails_s = results.values("load.shop.incident_latency_s.p99")
-    assert 2 < tails_s["4s"] < 10 < tails_s["15s"]
-    with pytest.raises(KeyError):
-        results.values("load.shop.repair_latency_s.p99")
+    for name in ("load.shop.incident_latency_s.p99", "load.shop.incident_latency_s.max", "outage.rds_no_primary_s"):
+        times_s = results.values(name)
+        assert 2 < times_s["4s"] < 10 < times_s["15s"], name
+
+
+def test_a_value_during_a_repair_is_shown_beside_its_duration():
+    rate = Goal("load.readers.repair_requests_per_s", "throughput during repair", "higher", "rate")
+    duration = Goal("incident.repair_s", "duration of repair", None, "duration")
+    comparison = compare({rate.metric: (344, 100), TIME: (125, 49), duration.metric: (95, 19)})
+    text = _render(replace(comparison, derived={goal.metric: goal for goal in (rate, duration)}))
+    assert "duration of repair 95 19 throughput during repair * 344 100" in text
+
+
+@pytest.mark.parametrize("count", [1, 5])
+@pytest.mark.parametrize(
+    ("metric", "label"),
+    [
+        ("pangu.drain_s.max", "Chunk server drain time"),
+        ("dayu.rollout_s.max", "Rollout time"),
+        ("shennong.detect_s.p50", "Time to detect"),
+        (storage.BALANCING_TIME, "Rebalancing time"),
+    ],
+)
+def test_a_comparison_opens_with_the_result_of_its_subject(metric: str, label: str, count: int):
+    comparison = compare({WRITES: (100, 900), metric: (80, 40)}, count=count)
+    assert comparison.answer.sentences[0].startswith(label)
+    assert compare_under_conditions({metric: (80, 40) * 2}).answer.sentences[0].startswith(label)
+    assert not replace(comparison, show=(WRITES,)).answer.sentences[0].startswith(label)
+
+
+@pytest.mark.slow
+def test_a_sweep_of_drains_opens_with_their_time(tmp_path: Path):
+    scenario = {
+        "name": "drain",
+        "duration": "10m",
+        "cluster": {"racks": 5, "machines_per_rack": 1, "machine": {"disks": 1}},
+        "pangu": {"model": "batched", "dataset": {"bytes": "2GB"}},
+        "operations": [{"kind": "machine-drain", "at": "10s", "target": {"machine": "r1/m0"}}],
+    }
+    results = feitian_sim.sweep(scenario, {"pangu.drain.rate": ["5MB/s", "20MB/s"]}, output=tmp_path)
+    assert format_screen(sweep.build_report(results.directory)).startswith("Chunk server drain time")
 
 
 def _render(comparison: Comparison) -> str:

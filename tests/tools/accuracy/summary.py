@@ -1,6 +1,6 @@
 """The oracle "summary against facts": the printed numbers of loads, recomputed from a plain list of requests.
 
-It reads the text of the table of loads and the timeline, so it also covers their formatting. Only the time windows
+It reads the text of the tables of loads, so it also covers their formatting. Only the triggers and segments
 come from the code under test. Where the facts leave a value open, as histograms do, it accepts the possible range.
 """
 
@@ -9,13 +9,12 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
 from typing import Any, NamedTuple
 
-from feitian_sim.experiments.answer.answer import Answer, LoadResult
-from feitian_sim.kernel.incident import Effect
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.run_loads import Cells, format_phases, format_totals
+from feitian_sim.report.run_loads import Cells, format_segments, format_totals
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.plotted import collect_answer
@@ -58,20 +57,14 @@ def check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     """Yield (cause without numbers, detail) for each statement about a load that contradicts the run's facts."""
     answer = collect_answer(loaded, result)
     for load in answer.loads:
-        requests = _list_requests(result, load.name)
+        requests = list_requests(result.tables, result.facts.kinds(), load.name)
         if requests and not load.has_requests:
             yield "a load with requests has no statistics", load.name
-        if load.before or load.during:
-            check_cells = _check_phases if answer.phases else _check_totals
-            yield from check_cells(result.tables, answer, load, requests)
+        if load.total:
+            yield from _check_totals(result.tables, answer, load, requests)
             yield from _check_accounts(result.tables, load.name, requests)
-            yield from _check_timeline(answer, load.name, requests)
-            yield from _check_hidden_stall(result.tables, answer, load, requests)
-    spans = sorted(span for phase in answer.phases for span in phase.spans_s)
-    if answer.incident_s is not None:
-        ends = [(0.0, answer.incident_s[0]), *spans, (result.tables.duration_s, math.inf)]
-        if any(earlier[1] != later[0] for earlier, later in pairwise(ends)):
-            yield "the phases do not cover the time since the incident once", str(spans)
+            if len(load.segments) > 1:
+                yield from _check_segments(result.tables, answer, load, requests)
 
 
 def _list_facts(tables: Tables, kind: str, load: str) -> list[dict[str, Any]]:
@@ -80,8 +73,8 @@ def _list_facts(tables: Tables, kind: str, load: str) -> list[dict[str, Any]]:
     return [fact for fact in facts if fact.get("load", re.sub(r"-\d+$", "", fact.get("owner", ""))) == load]
 
 
-def _list_requests(result: RunResult, load: str) -> list[Requests]:
-    tables = result.tables
+def list_requests(tables: Tables, fact_kinds: Sequence[str], load: str) -> list[Requests]:
+    """Return the requests of a load, from the raw facts of a run."""
     answers = {
         "NoSuchKey",
         "NotModified",
@@ -89,7 +82,7 @@ def _list_requests(result: RunResult, load: str) -> list[Requests]:
     }
     setup = {fact["name"] for fact in _list_facts(tables, "odps.setup_statement", load)}
     setup |= {"create-bucket", "set-versioning", "delete-bucket"}
-    kinds = ["workloads.request"] if tables.count("workloads.request", load=load) else result.facts.kinds()
+    kinds = ["workloads.request"] if tables.count("workloads.request", load=load) else fact_kinds
     requests = []
     for kind in kinds:
         names = set(tables.columns(kind))
@@ -102,13 +95,13 @@ def _list_requests(result: RunResult, load: str) -> list[Requests]:
                 end_s = fact["time_s"]
                 requests.append(Requests(end_s, end_s, start_s, start_s, end_s - start_s, 1, has_failed))
     for fact in _list_facts(tables, "pangu.operation_bin", load):
-        ends_s = fact["from_s"] + 1e-9, fact["time_s"] - 1e-9
+        ends_s = sorted((fact["from_s"] + 1e-9, fact["until_s"] - 1e-9))
         starts_s = ends_s[0] - fact["latency_s"], ends_s[1] - fact["latency_s"]
-        requests.append(Requests(*ends_s, *starts_s, fact["latency_s"], fact["count"], not fact["ok"]))
+        requests.append(Requests(ends_s[0], ends_s[1], *starts_s, fact["latency_s"], fact["count"], not fact["ok"]))
     for kind in ("workloads.dropped", "workloads.dropped_batch"):
         for fact in _list_facts(tables, kind, load):
             if fact["reason"].endswith("in flight"):
-                times_s = 0.0 if "count" in fact else fact["time_s"], fact["time_s"]
+                times_s = fact.get("from_s", fact["time_s"]), fact.get("until_s", fact["time_s"])
                 requests.append(Requests(*times_s, *times_s, 0.0, fact.get("count", 1), True))
     for fact in _list_facts(tables, "run.unfinished", load):
         if fact["what"] not in ("", "hold", *setup):
@@ -118,7 +111,8 @@ def _list_requests(result: RunResult, load: str) -> list[Requests]:
     return [request for request in requests if request.number]
 
 
-def _parse(printed: str) -> float:
+def parse_quantity(printed: str) -> float:
+    """Return the first number of a cell, in seconds or as a share."""
     number, unit = _QUANTITY.findall(printed)[0]
     return float(number.replace(",", "")) * _UNITS[unit]
 
@@ -161,14 +155,14 @@ def _bound_percentile(selection: Selection, share: float) -> tuple[float, float]
 
 def _check_values(where: str, cells: dict[str, str], selection: Selection) -> Iterator[Finding]:
     low, high = (_count([request for request in part if request.has_failed]) for part in selection)
-    yield from _compare(f"the error count {where}", _parse(cells["errors"]), low, high)
+    yield from _compare(f"the error count {where}", parse_quantity(cells["errors"]), low, high)
     if share := cells["errors"].partition("(")[2]:
         ended = _count([request for request in selection.certain if request.until_s < math.inf])
         limits = low / max(_count(selection.possible), 1), high / max(ended, 1)
-        yield from _compare(f"the error rate {where}", _parse(share), *limits)
+        yield from _compare(f"the error rate {where}", parse_quantity(share), *limits)
     for name, rank in _SHARES.items():
         if _QUANTITY.search(cells.get(name, "")):
-            yield from _compare(f"{name} {where}", _parse(cells[name]), *_bound_percentile(selection, rank))
+            yield from _compare(f"{name} {where}", parse_quantity(cells[name]), *_bound_percentile(selection, rank))
 
 
 def _check_rate(where: str, printed: str, tables: Tables, requests: list[Requests], spans: Spans) -> Iterator[Finding]:
@@ -185,7 +179,7 @@ def _check_rate(where: str, printed: str, tables: Tables, requests: list[Request
     )
     low = sum(_count(selection.certain) for selection in selections) / longest_s
     high = sum(_count(selection.possible) for selection in selections) / shortest_s
-    yield from _compare(f"the rate {where}", _parse(printed), low, high)
+    yield from _compare(f"the rate {where}", parse_quantity(printed), low, high)
 
 
 def _read_column(cells: Cells, index: int) -> dict[str, str]:
@@ -193,32 +187,28 @@ def _read_column(cells: Cells, index: int) -> dict[str, str]:
     return {"errors": "0", "rate": ""} | {name: texts[index] for name, texts in cells._asdict().items() if texts}
 
 
-def _check_totals(tables: Tables, _answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+def _check_totals(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
     cells = _read_column(format_totals([load]), 0)
+    from_s = answer.timeline.segments[0].start_s
     selection = Selection(
-        certain=[request for request in requests if request.from_s >= tables.warmup_s],
-        possible=[request for request in requests if request.until_s >= tables.warmup_s],
+        certain=[request for request in requests if request.from_s >= from_s],
+        possible=[request for request in requests if request.until_s >= from_s],
     )
     yield from _check_values("in the table", cells, selection)
     if _count(selection.possible) > 1:
-        yield from _check_rate("in the table", cells["rate"], tables, requests, [(tables.warmup_s, tables.duration_s)])
+        yield from _check_rate("in the table", cells["rate"], tables, requests, [(from_s, tables.duration_s)])
     elif "p99" in cells:
         yield "a single request has percentiles", str(cells)
 
 
-def _check_phases(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
-    table = format_phases(answer, load)
-    if load.before is not None:
-        from_s = answer.timeline[0].start_s
-        span = tables.warmup_s if tables.warmup_s < from_s else 0.0, from_s
-        cells = _read_column(table, 0)
-        yield from _check_values("before the incident", cells, _select_ended(requests, *span))
-        yield from _check_rate("before the incident", cells["rate"], tables, requests, [span])
-    for index, phase in enumerate(answer.phases):
-        if load.phases[index] is not None:
-            cells = _read_column(table, index + 1)
-            yield from _check_values("of a phase", cells, _select_started(tables, answer, requests, phase.spans_s))
-            yield from _check_rate("of a phase", cells["rate"], tables, requests, phase.spans_s)
+def _check_segments(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+    table = format_segments(answer, load)
+    for index, segment in enumerate(answer.timeline.segments):
+        if load.segments[index] is not None:
+            cells = _read_column(table, index)
+            span = segment.start_s, segment.end_s
+            yield from _check_values("of a segment", cells, _select_started(answer, requests, *span))
+            yield from _check_rate("of a segment", cells["rate"], tables, requests, [span])
 
 
 def _check_accounts(tables: Tables, load: str, requests: list[Requests]) -> Iterator[Finding]:
@@ -230,44 +220,16 @@ def _check_accounts(tables: Tables, load: str, requests: list[Requests]) -> Iter
                 yield "a load counts failures that no request shows", f"{account}: {failed}"
 
 
-def _check_timeline(answer: Answer, load: str, requests: list[Requests]) -> Iterator[Finding]:
-    if answer.incident_s is None:
-        return
-    since = _select_ended(requests, answer.incident_s[0], math.inf).possible
-    if errors := [link.event for link in answer.timeline if link.load == load and link.effect is Effect.ERRORS]:
-        failed = _count([request for request in since if request.has_failed])
-        yield from _compare("the timeline's error count", sum(map(_parse, errors)), 1, failed)
-    for link in answer.timeline:
-        if link.load == load and link.effect is Effect.SLOW:
-            limit_s = _parse(link.event.partition(" take ")[2]) * (1 - _ROUNDING)
-            slow = _count([request for request in since if request.latency_s > limit_s])
-            yield from _compare("the timeline's count of slow requests", _parse(link.event), 1, slow)
-
-
-def _select_started(tables: Tables, answer: Answer, requests: list[Requests], spans: Spans) -> Selection:
-    """A request belongs to the time of its start, or of the last fault that it met."""
-    faults_s = {answer.timeline[0].start_s, *tables.column("faults.started", "time_s").tolist()}
+def _select_started(answer: Answer, requests: list[Requests], from_s: float, until_s: float) -> Selection:
+    """A request belongs to the time of its start, or of the last trigger that it met or the end of the warm-up."""
+    first_cut_s = answer.timeline.segments[0].start_s
+    onsets_s = [first_cut_s, *(trigger.start_s for trigger in answer.timeline.triggers)]
     selection = Selection([], [])
     for request in requests:
-        first_s = max([request.first_start_s, *(time_s for time_s in faults_s if time_s <= request.from_s)])
-        last_s = max([request.last_start_s, *(time_s for time_s in faults_s if time_s <= request.until_s)])
-        if any(from_s <= first_s and last_s < until_s for from_s, until_s in spans):
+        first_s = max([request.first_start_s, *(time_s for time_s in onsets_s if time_s <= request.from_s)])
+        last_s = max([request.last_start_s, *(time_s for time_s in onsets_s if time_s <= request.until_s)])
+        if from_s <= first_s and last_s < until_s:
             selection.certain.append(request)
-        if any(from_s <= last_s and first_s < until_s for from_s, until_s in spans):
+        if from_s <= last_s and first_s < until_s:
             selection.possible.append(request)
     return selection
-
-
-def _check_hidden_stall(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
-    """No time between two milestones of the raw facts may have a far higher p99 than any that the summary states."""
-    if not answer.timeline or load.during is None or load.during.p99_s is None:
-        return
-    if any(stats and stats.errors for stats in load.phases):
-        return
-    shown_s = max((stats.p99_s or 0.0 for stats in (load.before, *load.phases) if stats is not None), default=0.0)
-    kinds = ("faults.started", "pangu.server_dead")
-    milestones_s = sorted({float(min(tables.column(kind, "time_s"), default=tables.duration_s)) for kind in kinds})
-    for span in pairwise([*milestones_s, tables.duration_s]):
-        selection = _select_started(tables, answer, requests, [span])
-        if _count(selection.certain) >= 20 and (p99_s := _bound_percentile(selection, 0.99)[0]) > 3 * shown_s:
-            yield "the summary hides a stall", f"{load.name}: p99 is {p99_s:g} s in {span}, but at most {shown_s:g} s"
