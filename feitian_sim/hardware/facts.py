@@ -244,8 +244,9 @@ class Traffic(Fact):
 class Transferred(Fact):
     """A sample of the bytes that transfers have moved for one purpose so far, unfinished and failed ones included.
 
-    Pangu's purposes are ``repair`` and ``move``, the bytes written for them, and ``repair-read``. Samples may be
-    omitted while the total is 0.
+    Pangu's purposes are ``repair`` and ``move``, the bytes written for them, and ``repair-read``. Fuxi's are
+    ``job-input``, ``job-shuffle`` and ``job-output``, without replicas or parity. Samples may be omitted while the total
+    is 0.
     """
 
     purpose: str

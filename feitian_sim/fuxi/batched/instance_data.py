@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Protocol
 import numpy as np
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
+from feitian_sim.fuxi.job.facts import JOB_INPUT, JOB_OUTPUT, JOB_SHUFFLE
 from feitian_sim.fuxi.job.inputs import NoSuchInput, cut
 from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
@@ -29,6 +30,7 @@ from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
+from feitian_sim.hardware.network.transfer_meter import TransferMeter
 from feitian_sim.pangu.read_locality import ReadLocality
 
 if TYPE_CHECKING:
@@ -57,6 +59,8 @@ class JobStorage:
         self.datacenter = datacenter
         self.files = pangu.files
         self.streams = pangu.jobs.streams
+        #: In a batched run, the data centre's own meter takes no samples.
+        self.meter = TransferMeter(datacenter.sim)
         self.outputs = LocalOutputs(datacenter, config)
         self.shuffles = Shuffles(datacenter, self.outputs, config)
         #: By machine: whether it has ever been silent or lost a disk. The outputs of the others need no check.
@@ -131,10 +135,12 @@ class InstanceData:
         for stream in self._streams:
             self._storage.streams.cancel(stream)
 
-    def _run(self, streams: Sequence[Legs], done: Done, then: Callable[[], object]) -> None:
-        """Run streams together and call ``then``, or pass the first failure to ``done``."""
+    def _run(self, streams: Sequence[Legs], done: Done, then: Callable[[], object], purpose: str = "") -> None:
+        """Run streams together and call ``then``, or pass the first failure to ``done``. Meter them for a ``purpose``."""
         self._open_streams = len(streams)
         self._streams = [self._storage.streams.start(legs, partial(self._end_stream, done, then)) for legs in streams]
+        for stream in self._streams if purpose else ():
+            self._storage.meter.track(stream, purpose)
         if not streams:
             then()
 
@@ -152,7 +158,7 @@ class InstanceData:
     def read(self, done: Done) -> None:
         """Read the files, fetch the outputs of earlier tasks edge by edge, and sort."""
         streams = [self._read_files()] if self._work.splits else []
-        self._run(streams, done, partial(self._end_files, self._machine.sim.now, done))
+        self._run(streams, done, partial(self._end_files, self._machine.sim.now, done), JOB_INPUT)
 
     def _end_files(self, started_ns: int, done: Done) -> None:
         self.read_ns = self._machine.sim.now - started_ns
@@ -203,7 +209,7 @@ class InstanceData:
         # By machine whose outputs could not be fetched: whether it was silent.
         lost: dict[int, bool] = {}
         streams = [self._fetch(offer, chain.from_iterable(visits), lost) for _ in range(fetches)]
-        self._run(streams, done, partial(self._end_round, edge, reply, lost, done))
+        self._run(streams, done, partial(self._end_round, edge, reply, lost, done), JOB_SHUFFLE)
 
     def _plan_visits(self, offer: Offer, order: Ints, count: int) -> Iterator[list[Ints]]:
         """Divide the positions in ``order`` into about ``count`` legs. Yield those that one fetch takes in a row.
@@ -256,7 +262,9 @@ class InstanceData:
         parts = self._work.task.describe_parts(self._work.piece[1])
         misses = estimate_misses(self._storage.outputs, offer, disk.machine.index, parts)
         disk_bytes = round(size_bytes * misses.bytes_ratio)
-        if route and disk_bytes < size_bytes:
+        if not route:
+            self._storage.meter.add(size_bytes - disk_bytes, JOB_SHUFFLE)
+        elif disk_bytes < size_bytes:
             yield Leg(route, size_bytes - disk_bytes, size_bytes)
         if disk_bytes:
             moves = parts.moves + misses.count_wasted_moves(disk.config)
@@ -305,7 +313,8 @@ class InstanceData:
             done(self._work.failure)
             return
         write = self._write_file if self._work.task.output_path else self._write_local
-        self._run([write()] if self._work.output_bytes else [], done, partial(done, ""))
+        purpose = JOB_OUTPUT if self._work.task.output_path else ""
+        self._run([write()] if self._work.output_bytes else [], done, partial(done, ""), purpose)
 
     def _write_file(self) -> Legs:
         work = self._work

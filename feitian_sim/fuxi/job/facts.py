@@ -6,6 +6,10 @@ from feitian_sim.kernel import Fact, fact
 
 #: Instance attempts of one attempt of a JobMaster have numbers in a range of this size.
 ATTEMPTS_PER_MASTER = 100
+#: Purposes in ``hardware.transferred``: what instances read from Pangu, fetch from earlier tasks, and write to Pangu.
+JOB_INPUT = "job-input"
+JOB_SHUFFLE = "job-shuffle"
+JOB_OUTPUT = "job-output"
 
 
 @fact("fuxi.job_started")

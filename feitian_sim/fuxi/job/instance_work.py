@@ -24,7 +24,7 @@ from feitian_sim.fuxi.job.data_program import Content, DataRead, DataWork
 from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.external_sort import ExternalSort
-from feitian_sim.fuxi.job.facts import OutputStarted
+from feitian_sim.fuxi.job.facts import JOB_INPUT, JOB_OUTPUT, OutputStarted
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.output_commit import staged_file
@@ -172,7 +172,9 @@ class _Run:
         try:
             client = self._context.pangu()
             for split in self._work.splits:
-                yield from client.read_file(split.path, split.offset_bytes, split.length_bytes, locality=self._locality)
+                yield from client.read_file(
+                    split.path, split.offset_bytes, split.length_bytes, locality=self._locality, purpose=JOB_INPUT
+                )
                 self._context.machine.free_memory.pass_through(split.length_bytes)
         except SimulatedError as error:
             self._done(False, f"input cannot be read: {error}", None)
@@ -356,7 +358,7 @@ class _Run:
                     OutputStarted, task.app, *work.piece, path + name, task.output_path, task.has_committer
                 )
                 client = self._context.pangu()
-                yield from client.write_file(path + name, size_bytes)
+                yield from client.write_file(path + name, size_bytes, purpose=JOB_OUTPUT)
                 self._context.machine.free_memory.pass_through(client.count_written_bytes(size_bytes))
         except SimulatedError as error:
             self._done(False, f"output cannot be written: {error}", None)

@@ -35,6 +35,7 @@ import numpy.typing as npt
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.disk_queues import DiskQueues, Readers
+from feitian_sim.fuxi.job.facts import JOB_SHUFFLE
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.fuxi.job.output_cache import Misses
 from feitian_sim.hardware import DataCenter, Machine
@@ -335,7 +336,7 @@ class _Pull:
             self._failed(source.index)
 
         def transfer() -> None:
-            self._datacenter.network.transfer(
+            flow = self._datacenter.network.transfer(
                 source,
                 self._machine,
                 size_bytes,
@@ -345,6 +346,7 @@ class _Pull:
                 on_done=lambda _: self._fetch(source, rest) if rest else self._ended(source.index),
                 on_fail=fail,
             )
+            self._datacenter.transfer_meter.track(flow, JOB_SHUFFLE)
 
         if disk is None:
             transfer()
@@ -538,6 +540,7 @@ class Bundles:
         batch.offers.clear()
         batch.disk_work.clear()
         self._batches += 1
+        self._datacenter.transfer_meter.add(batch.local_bytes.total() - batch.local_disk_bytes, JOB_SHUFFLE)
         # A batch that finds everything cached on its own machines has no flow to end it.
         batch.left += 1
         for source in batch.total_bytes:
@@ -738,6 +741,7 @@ class Bundles:
             on_fail=again,
         )
         batch.flows.append(flow)
+        self._datacenter.transfer_meter.track(flow, JOB_SHUFFLE)
 
     def _position(self, batch: _Batch, source: int, weight: float) -> None:
         """Simulate the disk seeks that a batch of shuffle consumers causes in rack ``source``."""

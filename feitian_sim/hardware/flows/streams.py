@@ -44,12 +44,16 @@ class Leg(NamedTuple):
     #: The bytes that a disk transfers after each positioning.
     part_bytes: int
     delay_ns: int = 0
+    #: The user's bytes for each of ``size_bytes``: more than 1 if the pieces of a stripe move side by side.
+    payload_ratio: float = 1.0
 
 
 def pause(delay_ns: int) -> Leg:
     """Return a leg that only waits."""
     return Leg((), 0, 1, delay_ns)
 
+
+_NO_LEG = pause(0)
 
 #: Yields legs, and is sent whether each was completed rather than stalled. It returns why it failed, or "". It is resumed
 #: up to a tick before its leg ends.
@@ -92,6 +96,21 @@ class Stream:
     done: Callable[[str], object] | None
     row: int
     started_ns: int
+    streams: Streams
+    #: The present leg, and the user's bytes of the earlier ones.
+    leg: Leg = _NO_LEG
+    ended_bytes: int = 0
+
+    @property
+    def active(self) -> bool:
+        """Whether it has a leg left."""
+        return self.row >= 0
+
+    @property
+    def carried_bytes(self) -> int:
+        """The user's bytes that it has carried up to the next tick, without those of legs that timed out."""
+        moving_bytes = self.streams.measure_leg_bytes(self) if self.active else 0.0
+        return self.ended_bytes + round(moving_bytes * self.leg.payload_ratio)
 
 
 class Streams:
@@ -138,7 +157,7 @@ class Streams:
     def start(self, legs: Legs, done: Callable[[str], object]) -> Stream:
         """Start a stream. ``done`` is called later, with what ``legs`` returns."""
         row = self._free_rows.pop() if self._free_rows else len(self._streams)
-        stream = self._streams[row] = Stream(legs, done, row, self._sim.now)
+        stream = self._streams[row] = Stream(legs, done, row, self._sim.now, self)
         self._advance(stream, self._sim.now, None)
         if self._streams and not self._is_ticking:
             self._is_ticking = True
@@ -149,7 +168,14 @@ class Streams:
         """Stop a stream, unless it has ended. Its callback is not called."""
         stream.done = None
         if stream.row >= 0:
+            stream.ended_bytes = stream.carried_bytes
             self._remove(stream)
+
+    def measure_leg_bytes(self, stream: Stream) -> float:
+        """Return how much of its present leg an active stream has moved up to the next tick."""
+        if stream.row in self._changes:
+            return 0.0
+        return stream.leg.size_bytes - float(self._states[stream.row, _LEFT])
 
     def _remove(self, stream: Stream) -> None:
         del self._streams[stream.row]
@@ -160,6 +186,8 @@ class Streams:
     def _advance(self, stream: Stream, at_ns: int, is_complete: bool | None) -> None:
         """Start the next leg at ``at_ns``, or end the stream then."""
         now_ns = self._sim.now
+        if is_complete:
+            stream.ended_bytes += round(stream.leg.size_bytes * stream.leg.payload_ratio)
         try:
             leg = next(stream.legs) if is_complete is None else stream.legs.send(is_complete)
         except StopIteration as stop:
@@ -168,6 +196,7 @@ class Streams:
             self.late_ns += max(0, now_ns - MAX_TICK_NS - at_ns)
             self._sim.call_at(max(now_ns, at_ns), self._end, stream, stop.value)
             return
+        stream.leg = leg
         start_ns = at_ns + leg.delay_ns
         self._changes[stream.row] = leg, start_ns
         if not leg.links:

@@ -271,7 +271,7 @@ class BatchedFiles:
         for disk in disks:
             links += self._cell.disks[disk].read_links + self._route(self._server_of[disk], gatherer, row)
         distances = [self._find_max_distance(machine, gatherer, own) for own in disks_by_piece]
-        return _Read(Leg(links, size_bytes, size_bytes, decode_ns), distances)
+        return _Read(Leg(links, size_bytes, size_bytes, decode_ns, payload_ratio=len(pieces)), distances)
 
     def _find_max_distance(self, machine: int, gatherer: int, disks: list[int]) -> int:
         servers = [gatherer, *(self._server_of[disk] for disk in disks)]
@@ -290,7 +290,8 @@ class BatchedFiles:
         stripe_bytes = self._config.chunk_size * self._data_count
         for offset_bytes in range(0, size_bytes, stripe_bytes):
             # Each chunk is placed when it is written, so that concurrent writers take turns on a server's disks.
-            rows = self._cell.ingest.place(np.array([min(stripe_bytes, size_bytes - offset_bytes)]), writer=machine)
+            payload_bytes = min(stripe_bytes, size_bytes - offset_bytes)
+            rows = self._cell.ingest.place(np.array([payload_bytes]), writer=machine)
             if not len(rows):
                 return f"{path}: too few servers have room"
             row = rows.item()
@@ -300,13 +301,13 @@ class BatchedFiles:
                 count = self._scheme.width if self._is_striped else self._config.replicas - 1
                 yield from self._wait_for(machine, [self._draws.integer(len(self._racks)) for _ in range(count)])
             waited_ns = 0
-            while (leg := self._plan_write(machine, row)) is None or not (yield leg):
+            while (leg := self._plan_write(machine, row, payload_bytes)) is None or not (yield leg):
                 waited_ns += self._stall_timeout_ns
                 if leg is None or waited_ns >= self._config.client.deadline:
                     return f"{path}: too few servers can be reached"
         return ""
 
-    def _plan_write(self, machine: int, row: int) -> Leg | None:
+    def _plan_write(self, machine: int, row: int, payload_bytes: int) -> Leg | None:
         disks = list(self._list_readable(row).values())
         if len(disks) < self._data_count:
             return None
@@ -324,4 +325,5 @@ class BatchedFiles:
             links += self._route(sender, self._server_of[disk], row) + self._cell.disks[disk].write_links
             sender = self._server_of[disk] if is_pipeline else sender
         encode_ns = self._config.coding.compute_cpu_ns(sum(lengths)) if self._is_striped else 0
-        return Leg(links, size_bytes, min(size_bytes, self._config.chunk_size), encode_ns)
+        part_bytes = min(size_bytes, self._config.chunk_size)
+        return Leg(links, size_bytes, part_bytes, encode_ns, payload_ratio=payload_bytes / size_bytes)

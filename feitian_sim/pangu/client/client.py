@@ -96,6 +96,7 @@ class PanguClient:
         self.load = load
         self._acknowledged = acknowledged
         self._meter = meter
+        self._transfer_meter = datacenter.transfer_meter
         self._changes = 0
         self._policy = config.client.build(sim.stream("pangu.client", name, "backoff"))
         self._counters = endpoint.counters("pangu")
@@ -169,15 +170,20 @@ class PanguClient:
         return size_bytes * scheme.width // scheme.data_count
 
     def write_file(
-        self, path: str, size_bytes: int, request_bytes: int | None = None, *, until_ns: int | None = None
+        self,
+        path: str,
+        size_bytes: int,
+        request_bytes: int | None = None,
+        *,
+        until_ns: int | None = None,
+        purpose: str = "",
     ) -> Steps:
         """Create a file and write ``size_bytes`` into it, in requests of ``request_bytes`` or of a chunk each.
 
-        With ``pangu.coding.on_write``, each request is a stripe.
+        With ``pangu.coding.on_write``, each request is a stripe. ``purpose`` counts the bytes in ``hardware.transferred``.
         """
-        yield from self._operation(
-            "write", path, size_bytes, lambda p: self._writing.write_file(path, size_bytes, request_bytes, p), until_ns
-        )
+        steps = partial(self._writing.write_file, path, size_bytes, request_bytes)
+        yield from self._operation("write", path, size_bytes, steps, until_ns, purpose=purpose)
 
     def write_records(self, path: str, records: Sequence[tuple[int, bytes]], *, until_ns: int | None = None) -> Steps:
         """Create a file from records, each given as (size in bytes, value). Only striping splits a record.
@@ -203,14 +209,15 @@ class PanguClient:
         *,
         until_ns: int | None = None,
         locality: ReadLocality | None = None,
+        purpose: str = "",
     ) -> Steps:
         """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read.
 
-        They are also counted in ``locality``, by where they came from.
+        They are also counted in ``locality``, by where they came from, and for a ``purpose`` in ``hardware.transferred``.
         """
         started_ns = self._sim.now
         steps = partial(self._reading.read, path, offset, length, locality=locality)
-        size_bytes = yield from self._operation("read", path, length or 0, steps, until_ns)
+        size_bytes = yield from self._operation("read", path, length or 0, steps, until_ns, purpose=purpose)
         if self.load and self._sim.facts.wants(FileRead):
             self._sim.emit(
                 FileRead(self.name, path, started_ns, size_bytes, offset, -1 if length is None else offset + length)
@@ -408,7 +415,14 @@ class PanguClient:
             return (yield from self._master.query(message, retry))
 
     def _operation(
-        self, op: str, path: str, size_bytes: int, steps: Callable[[RetryState], Steps], until_ns: int | None = None
+        self,
+        op: str,
+        path: str,
+        size_bytes: int,
+        steps: Callable[[RetryState], Steps],
+        until_ns: int | None = None,
+        *,
+        purpose: str = "",
     ) -> Steps:
         """Run an operation and publish its outcome."""
         retry = self._retry_state(until_ns, path)
@@ -416,6 +430,8 @@ class PanguClient:
         unfinished = self._sim.unfinished
         number = unfinished.start(start_ns, Operation.kind, op, self.load or SERVICES, path)
         self._meter.start(retry.progress, self.load, op)
+        if purpose:
+            self._transfer_meter.track(retry.progress, purpose)
         ok = False
         try:
             with retry:

@@ -16,9 +16,10 @@ from feitian_sim.pangu.read_locality import ReadLocality
 class OperationProgress:
     """The progress of one operation, which transfers its data in consecutive steps."""
 
-    __slots__ = ("done_bytes", "flows", "locality", "measured_bytes", "relays", "width")
+    __slots__ = ("active", "done_bytes", "flows", "locality", "measured_bytes", "relays", "width")
 
     def __init__(self) -> None:
+        self.active = True
         #: The bytes of the completed steps, and the last result of :meth:`measure`.
         self.done_bytes = self.measured_bytes = 0
         #: The transfers of the present step, each with its chunk.
@@ -28,6 +29,11 @@ class OperationProgress:
         #: Where a read counts its bytes, if its caller asks for that; and the primary that forwards the present step.
         self.locality: ReadLocality | None = None
         self.relays: tuple[int, ...] = ()
+
+    @property
+    def carried_bytes(self) -> int:
+        """The bytes moved until now, or until the operation ended."""
+        return self.measure() if self.active else self.measured_bytes
 
     def complete_step(self, size_bytes: int) -> None:
         """Record that a step has moved ``size_bytes``. Its transfers that start late no longer count."""
@@ -66,7 +72,10 @@ class ProgressMeter:
     def end(self, progress: OperationProgress, *, ok: bool) -> None:
         """Stop sampling an operation. If it has succeeded, its ``pangu.operation`` accounts for its bytes."""
         key = self._running.pop(progress)
-        if not ok:
+        progress.active = False
+        if ok:
+            progress.measured_bytes = progress.done_bytes
+        else:
             self._abandoned[key] += progress.measured_bytes
 
     def _sample(self) -> None:
