@@ -1,4 +1,4 @@
-"""Figures that only a comparison has: trade-offs, data loss in failure bursts, latency over time, and detection.
+"""Figures that only a comparison has: trade-offs, data loss in failure bursts, and detection.
 
 They are drawn from the files in the comparison's folder: ``comparison.json`` and the facts of each run.
 """
@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 from textwrap import fill
@@ -20,36 +19,22 @@ from matplotlib.ticker import NullFormatter
 from feitian_sim.experiments.studies.study import Incident, Point, is_condition_axis
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, FigureBuilder, Layout, Omitted, Panel
-from feitian_sim.report.figures import detection, service_operations
-from feitian_sim.report.figures.latency import latency_panel, percentile_curves, percentile_windows
-from feitian_sim.report.figures.throughput import format_runs
-from feitian_sim.report.latency_samples import FAILURES_NOTE, Latencies, latencies
+from feitian_sim.report.figures import detection
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import (
-    DOTTED,
     PAGE_IN,
-    SOLID,
     VARIANTS,
     SeriesStyle,
     paper_style,
     variant_style,
 )
-from feitian_sim.report.timeline import draw_timeline
 from feitian_sim.report.variants import SweepAxis, Variants
 
 Part = Mapping[str, Any]
 _PANELS = 4
-#: Maximum number of variants for which latencies are drawn over time: each has two lines.
-_FEW_VARIANTS = 3
-#: Facts about the operations of tenants, and how many kinds of them are shown.
-_TENANTS = ("ots.operation", "oss.operation")
-_KINDS = 2
-#: Without tenants, operations on files for which online services wait.
-_ONLINE = ("append", "block-read", "block-write")
 
 
 class Compared(Variants):
@@ -370,60 +355,6 @@ def _burst_series(runs: Sequence[Mapping[str, Any]]) -> Series:
     seen = columns["any_loss"] > 0
     low = np.maximum(columns["low"][seen], columns["any_loss"][seen] / 1e3)
     return Series(sizes[order][seen], columns["any_loss"][seen], low, columns["high"][seen])
-
-
-def latency_curves(compared: Compared, layout: Layout) -> Drawing | Omitted:
-    """The median and the 99th percentile of the latency of online services, over time, for each variant."""
-    variants = {label: one for label in compared.labels if (one := compared.variant(label)).runs}
-    if not 0 < len(variants) <= _FEW_VARIANTS:
-        return Omitted(f"one to {_FEW_VARIANTS} variants are shown, not {len(variants)}")
-    shown_first, first = next(iter(variants.items()))
-    online = _online(first)
-    counts = [len(took(run)[0]) for run in first.runs for took in online.values()]
-    windows = percentile_windows(first, min([count for count in counts if count], default=0))
-    shown = {
-        op: {label: percentile_curves(run_data.runs, took, windows) for label, run_data in variants.items()}
-        for op, took in online.items()
-    }
-    # An operation that occurs only once, such as writing the files that a load reads, gets no line.
-    shown = {op: curves for op, curves in shown.items() if any(_has_line(found) for found in curves.values())}
-    if not shown:
-        return Omitted("too few operations of online services for a percentile")
-    shown = {op: shown[op] for op in layout.select(list(shown))}
-    builder = layout.create_builder(len(shown), 2.3 if len(shown) == 1 else 1.45)
-    builder.legend_title = compared.format_keys()
-    with paper_style():
-        for op, curves in shown.items():
-            styles = {
-                f"{compared.legend_of(label)}, p{percent}": (found[percent], replace(compared.style_of(label), dash=dash))
-                for label, found in curves.items()
-                for percent, dash in ((50, SOLID), (99, DOTTED))
-                if percent in found
-            }
-            latency_panel(builder, first, op, styles)
-    draw_timeline(builder, first)
-    return builder.finish(
-        "latency-curves",
-        "Latency over time",
-        "Median and 99th percentile of the duration of the operations that ended in each window of "
-        f"{format_seconds(float(windows[1]))}, for each variant; faults and phases are those of {shown_first}, run 0."
-        + FAILURES_NOTE
-        + format_runs(first),
-    )
-
-
-def _has_line(curves: Mapping[int, Series]) -> bool:
-    return any(series.measured_count > 1 for series in curves.values())
-
-
-def _online(data: RunData) -> dict[str, Latencies]:
-    """Return a latency extractor for each user-facing operation, keyed by its label in the figure."""
-    for fact in _TENANTS:
-        if any(run.count(fact) for run in data.runs):
-            subject = fact.partition(".")[0].upper()
-            ops = service_operations.kinds_by_frequency(data, fact)[:_KINDS]
-            return {f"{subject} {op}": latencies(fact, op=op) for op in ops}
-    return {op: latencies("pangu.operation", op=op) for op in _ONLINE}
 
 
 def detection_of_variants(compared: Compared, layout: Layout) -> Drawing | Omitted:

@@ -1,8 +1,8 @@
 """Builder of a figure, which records every number that it draws.
 
 A figure gets panels from its :class:`FigureBuilder` and draws series on them. The builder also stores each series as
-table rows, so the CSV file beside a figure has exactly the figure's data. Fault windows, recovery phases and the legend
-are drawn here, so that they are the same in every time-series figure.
+table rows, so the CSV file beside a figure has exactly the figure's data. Legends are drawn here, so that they are
+the same in every figure.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 from textwrap import fill
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 import matplotlib
 import numpy as np
@@ -46,6 +46,9 @@ from feitian_sim.report.style import (
     image,
     paper_style,
 )
+
+if TYPE_CHECKING:
+    import pandas as pd
 
 #: Height of one row of a legend.
 _LEGEND_ROW_IN = 0.135
@@ -137,6 +140,13 @@ class Drawing(Figure):
         writer.writerows(["" if cell is None or cell != cell else cell for cell in row] for row in self.rows)
         return text.getvalue()
 
+    def data(self) -> pd.DataFrame:
+        """The figure's data, with the rows and columns of its CSV file: in seconds, bytes and ratios, NaN where empty."""
+        import pandas as pd
+
+        numbers = dict.fromkeys(("x", "y", "low", "high"), np.float64)
+        return pd.DataFrame(list(self.rows), columns=list(CSV_HEADER)).astype(numbers)
+
     def save(self, folder: str | Path, formats: Sequence[str] = FORMATS) -> list[Path]:
         """Write the picture in each format, and its data as CSV, into ``folder``; returns the paths."""
         folder = make_folder(Path(folder))
@@ -207,7 +217,7 @@ class Panel:
         if series.is_bound is not None and series.is_bound.any():
             hollow: dict[str, Any] = {"marker": "o", "markersize": 2.8, "markerfacecolor": "white", "linestyle": "none"}
             self.axes.plot(x[series.is_bound], y[series.is_bound], color=series_style.colour, mew=0.6, zorder=4, **hollow)
-            self.builder.mark_hollow("few answers: bound")
+            self.builder.mark_hollow("few answers, or failures: bound")
             self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
 
@@ -215,7 +225,8 @@ class Panel:
         """Draw hollow markers on the points of a line that are lower bounds."""
         if is_bound.any():
             x, y = (np.asarray(column)[is_bound] for column in line.get_data())
-            series_style: dict[str, Any] = {"marker": line.get_marker(), "markersize": 4, "markerfacecolor": "white"}
+            marker = "o" if line.get_marker() == "None" else line.get_marker()
+            series_style: dict[str, Any] = {"marker": marker, "markersize": 4, "markerfacecolor": "white"}
             self.axes.plot(x, y, color=line.get_color(), linestyle="none", zorder=4, **series_style)
             self.builder.mark_hollow()
 
@@ -354,7 +365,7 @@ class FigureBuilder:
             self._free.pop(0).set_axis_off()
 
     def mark(self, label: str, artist: Artist) -> None:
-        """Add a legend entry below the panels, such as a fault window or recovery phase, once per label."""
+        """Add a legend entry below the panels, such as a trigger or a cut, once per label."""
         self._marks.setdefault(label, artist)
 
     def mark_hollow(self, label: str = "hollow: lower bound") -> None:
@@ -383,7 +394,7 @@ class FigureBuilder:
         self._rows += [(panel.name, label, x, x_unit, y, y_unit, bottom, top) for x, y, bottom, top in rows]
 
     def note_span(self, label: str, start_s: float, end_s: float) -> None:
-        """Record a fault window or recovery phase as a CSV row: x and low are its start, high is its end."""
+        """Record a trigger or a cut as a CSV row: x and low are its start, high is its end."""
         self._rows.append(("marks", label, start_s, "s", None, "s", start_s, end_s))
 
     def check_choice(self) -> None:
@@ -473,6 +484,11 @@ class Layout:
 
 
 _ACTIVE_LAYOUT: ContextVar[Layout] = ContextVar("active_layout")
+
+
+def get_active_layout() -> Layout:
+    """Return the layout that the caller of a run's figure has chosen."""
+    return _ACTIVE_LAYOUT.get(Layout())
 
 
 def draw_named(figures: Mapping[str, Callable[..., Drawing | Omitted]], name: str, *arguments: object) -> Drawing:

@@ -9,7 +9,6 @@ from typing import TypeVar
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.incident import Effect
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import RunData
@@ -57,22 +56,29 @@ def draw_at_fixed_width(
     )
 
 
+def list_distinct(drawings: Sequence[Drawing]) -> list[Drawing]:
+    """Return the drawings for a page: all but those whose every curve is also part of a larger figure."""
+    points = [{row[:5] for row in drawing.rows if row[0] != "marks"} for drawing in drawings]
+    return [
+        drawing
+        for drawing, own in zip(drawings, points, strict=True)
+        if not own or not any(own < other for other in points)
+    ]
+
+
 def by_relevance(drawings: Sequence[Drawing], data: RunData) -> list[Drawing]:
-    """Sort figures by relevance: the fault's effects by layer, then the subsystems the scenario focuses on.
+    """Sort figures by relevance: recovery and the loads, then the subsystems the scenario focuses on.
 
     A scenario focuses on the subsystems that ``show:`` and ``expect:`` name. Figures of different subsystems are
-    interleaved, so that no single subsystem fills the page. After a storage failure, recovery and throughput come first,
-    unless the scenario focuses only on other subsystems, or a service was down.
+    interleaved, so that no single subsystem fills the page. Figures that are part of another come last.
     """
     names = (*(data.scenario.get("show") or ()), *(expectation.text for expectation in data.expectations))
-    focus = {"faults", *(part_of(name.strip()) for name in names)}
+    focus = {"loads", "show", *(part_of(name.strip()) for name in names)}
     drawn = {drawing.name for drawing in drawings}
     rank = {
         name: (turn if subject in focus else _HEAD_START * (turn + 1), place)
         for place, (subject, figures) in enumerate(SUBJECTS.items())
         for turn, name in enumerate(name for name in figures if name in drawn)
     }
-    effects = {link.effect for link in data.answer.timeline}
-    if {Effect.FAULT, Effect.AT_RISK} <= effects and Effect.OUTAGE not in effects and ("pangu" in focus or not names):
-        rank |= {"recovery": (-2, 0), "throughput": (-1, 0)}
-    return sorted(drawings, key=lambda drawing: rank[drawing.name])
+    distinct = list_distinct(drawings)
+    return sorted(drawings, key=lambda drawing: (drawing not in distinct, rank[drawing.name]))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 import numpy as np
@@ -13,6 +13,7 @@ from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 from feitian_sim.kernel.request_bins import request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import dropped_in_flight, has_requests, loads_of
 from feitian_sim.report.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
+from feitian_sim.runtime.load_requests import LoadRequests
 
 #: For the captions of figures.
 FAILURES_NOTE = (
@@ -35,13 +36,13 @@ class LatencySample(NamedTuple):
     #: The starts of the requests that had not ended with the run. They are in none of the other arrays.
     open_start_s: Floats = np.zeros(0)
 
-
-Latencies = Callable[[Tables], LatencySample]
-
-
-def latencies(fact: str, start: str = "start_s", **values: object) -> Latencies:
-    """Return a function that applies :func:`sample_latencies` to a run's facts whose columns have ``values``."""
-    return lambda run: sample_latencies(run, fact, rows(run.columns(fact), **values), start)
+    @classmethod
+    def of(cls, requests: LoadRequests) -> LatencySample:
+        """Return the latencies of one load's single requests."""
+        ended = ~requests.in_flight
+        repeats = requests.weights(ended)
+        sample = cls(requests.end_s[ended], requests.lasted_s(ended), repeats, repeats, requests.failed[ended])
+        return _count_failures_as_slowest(sample, requests.start_s[requests.in_flight])
 
 
 def sample_latencies(run: Tables, fact: str, chosen: Mapping[str, Column], start: str = "start_s") -> LatencySample:
@@ -65,6 +66,10 @@ def sample_latencies(run: Tables, fact: str, chosen: Mapping[str, Column], start
             times_s, counts = arrivals["time_s"][counts > 0], counts[counts > 0]
             parts.append((times_s, np.zeros(len(counts)), counts, counts, np.ones(len(counts), dtype=np.bool_)))
     sample = LatencySample(*(parts[0] if len(parts) == 1 else map(np.concatenate, zip(*parts, strict=True))))
+    return _count_failures_as_slowest(sample, open_start_s)
+
+
+def _count_failures_as_slowest(sample: LatencySample, open_start_s: Floats) -> LatencySample:
     sample = sample._replace(
         failed_start_s=sample.end_s[sample.failed] - sample.latency_s[sample.failed],
         open_start_s=open_start_s,

@@ -1,4 +1,4 @@
-"""Figures that overlay the variants of a sweep or a comparison: curves over time, and distributions.
+"""Figures that overlay the variants of a study, or a run and its baseline: curves over time, and distributions.
 
 A line is the mean over the runs of a variant, and its band the 95 % interval of that mean, as in the study's tables. A
 distribution is averaged percentile by percentile, so it passes through the p50 and p99 of the tables.
@@ -20,27 +20,31 @@ from feitian_sim.kernel.metric import Column
 from feitian_sim.kernel.plugin_metrics import describe_plugin_metric
 from feitian_sim.report.axis_units import Scale, latency, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
-from feitian_sim.report.figures import plugin_metrics
-from feitian_sim.report.run_curves import SHARES, Quantiles, RunCurves
-from feitian_sim.report.series import Floats, Series, held, mean_over_runs
-from feitian_sim.report.style import VARIANTS, paper_style, variant_style
-from feitian_sim.report.timeline import draw_faults, draw_time_axis, time_scale
+from feitian_sim.report.latency_samples import FAILURES_NOTE
+from feitian_sim.report.run_curves import PERCENTS, SHARES, Quantiles, RunCurves
+from feitian_sim.report.series import Floats, Series, average_steps, average_windows, mean_over_runs
+from feitian_sim.report.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, paper_style, variant_style
+from feitian_sim.report.timeline import draw_marks, draw_time_axis, time_scale
 from feitian_sim.report.variants import SweepAxis, Variants
 
 Curve = TypeVar("Curve")
 Figure = Callable[[Variants, Layout], Drawing | Omitted]
 
-_PANELS, _MARKERS = 4, 6
+_MARKERS = 6
+#: The length of a line of the label of a panel that is one of several.
+_LABEL_CHARACTERS = 18
+#: With more variants, the latency over time has only the p99.
+_MAX_VARIANTS_WITH_MEDIAN = 3
 _PERCENT, _PER_S = Scale(0.01, "%"), Scale(1.0, "1/s")
 #: Durations that differ by more than this factor are shown on a logarithmic axis.
 _LOG_RANGE = 20.0
 #: A key changes the offered load if it changes a load's throughput by this factor.
 _LOAD_RANGE = 1.2
-_NO_REQUESTS = Omitted("no request of a load has ended")
+_NO_REQUESTS = Omitted("no load has several requests, of which one has ended")
 _REQUESTS_NOTE = " A request that failed or was dropped counts as no faster than any other."
 
 
-def _with_few_variants(draw: Figure) -> Figure:
+def with_few_variants(draw: Figure) -> Figure:
     """Omit a figure, before any facts are read, if its lines would be indistinguishable."""
 
     @wraps(draw)
@@ -72,13 +76,12 @@ def _collect_loads(
 
 def _start(variants: Variants, layout: Layout, names: Sequence[str]) -> tuple[FigureBuilder, list[str], str]:
     """Return the builder, the panels to draw, and the end of the caption."""
-    chosen = layout.select(names, _PANELS)
+    chosen = layout.select(names)
     builder = layout.create_builder(len(chosen), 2.1 if len(chosen) == 1 else 1.5)
     builder.legend_title = variants.format_keys()
     # Lines stay visible where all bands overlap.
     builder.band_alpha = min(builder.band_alpha, 0.36 / len(variants.shown))
-    runs = max(len(variants.read_runs(point)) for point in variants.shown)
-    note = f" Means of {runs} runs, with 95 % confidence intervals." if runs > 1 else " One run of each variant."
+    note = variants.describe_runs()
     others = [name for name in names if name not in chosen]
     return builder, chosen, note + (f" Not shown: {', '.join(others)}." if others else "")
 
@@ -114,73 +117,142 @@ class _Span:
     warmup_s: float
 
 
-def average_steps(runs: Sequence[Series]) -> Series:
-    """Return the mean of step curves, up to the end of the shortest. A single run keeps its sampling error."""
-    if len(runs) == 1 and runs[0].low is not None:
-        return runs[0]
-    times_s = np.unique(np.concatenate([run.x for run in runs]))
-    times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
-    return mean_over_runs(times_s, [held(run.x, run.y, times_s) for run in runs])
-
-
 def _limit_to_whole(shares: Series) -> Series:
     return shares if shares.high is None else replace(shares, high=np.minimum(shares.high, np.maximum(shares.y, 1.0)))
 
 
-def _draw_over_time(
-    variants: Variants,
-    layout: Layout,
-    panels: Mapping[str, tuple[str, str, Mapping[Point, list[Series]]]],
-    texts: tuple[str, str, str],
-) -> Drawing:
-    """Draw ``panels``, each a label, a base unit and curves. ``texts`` are the figure's name, title and caption."""
-    builder, names, note = _start(variants, layout, list(panels))
+#: The label of a panel, its base unit, and the step curves of each variant's runs.
+StepCurves = tuple[str, str, Mapping[Point, list[Series]]]
+
+
+def _find_span(variants: Variants) -> _Span:
     firsts = [variants.read_runs(point)[0] for point in variants.shown]
-    span = _Span(max(run.duration_s for run in firsts), min(run.warmup_s for run in firsts))
-    faults = [dict.fromkeys(replace(window, target="") for window in run.faults) for run in firsts]
-    has_sampling_error = False
+    return _Span(max(run.duration_s for run in firsts), min(run.warmup_s for run in firsts))
+
+
+def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale: Scale, label: str) -> Panel:
+    panel = builder.panel(name, time_scale(_find_span(variants)), scale, label)
+    if len(builder.heights_in) > 1:
+        text = f"{label} ({scale.unit})" if scale.unit else label
+        panel.axes.set_ylabel(fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False))
+    panel.min_named = 1 if variants.axes else 2
+    return panel
+
+
+def draw_step_panel(builder: FigureBuilder, variants: Variants, name: str, content: StepCurves) -> None:
+    """Add a panel with the mean curve of each variant."""
+    label, unit, curves = content
+    means = {point: average_steps(runs) for point, runs in curves.items()}
+    if unit == "ratio":
+        means = {point: _limit_to_whole(series) for point, series in means.items()}
+    largest = max(float(series.y.max()) for series in means.values())
+    scale = scale_of(unit, largest)
+    panel = _add_time_panel(builder, variants, name, scale, label)
+    for number, (point, series) in enumerate(means.items()):
+        line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
+        _space_markers(line, series.x, (number + 0.5) / len(means))
+    top = min(1.3 * largest, max(series.largest for series in means.values()))
+    if not scale.unit and largest >= 1e6:
+        # Matplotlib would put a factor above the axis, where the marks of triggers are.
+        panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
+    bottom = min(0.0, *(float(series.y.min()) for series in means.values()))
+    panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
+
+
+def finish_over_time(builder: FigureBuilder, variants: Variants, name: str, title: str, caption: str) -> Drawing:
+    """Add the time axis and the marks to a figure, and finish it."""
+    span, timeline = _find_span(variants), variants.timeline
+    with paper_style():
+        draw_time_axis(builder, span)
+        draw_marks(builder, timeline, 0.0, span.duration_s)
+    runs = [variants.read_runs(point) for point in variants.shown]
+    is_sampled = any(series.low is not None for own in runs if len(own) == 1 for series in own[0].byte_rates.values())
+    if is_sampled and name in ("throughput", "latency", "recovery"):
+        caption += " A load's band: the 95 % sampling error of its simulated requests."
+    if timeline.triggers and variants.axes:
+        caption += " Marks: the triggers that all variants have in run 0."
+    elif timeline.triggers and max(map(len, runs)) > 1:
+        caption += " Marks: run 0."
+    return builder.finish(name, title, caption)
+
+
+def _draw_over_time(
+    variants: Variants, layout: Layout, panels: Mapping[str, StepCurves], texts: tuple[str, str, str]
+) -> Drawing:
+    """Draw ``panels``. ``texts`` are the figure's name, title and caption."""
+    builder, names, note = _start(variants, layout, list(panels))
     with paper_style():
         for name in names:
-            label, unit, curves = panels[name]
-            means = {point: average_steps(runs) for point, runs in curves.items()}
-            if unit == "ratio":
-                means = {point: _limit_to_whole(series) for point, series in means.items()}
-            has_sampling_error |= any(len(runs) == 1 and runs[0].low is not None for runs in curves.values())
-            largest = max(float(series.y.max()) for series in means.values())
-            scale = scale_of(unit, largest)
-            panel = builder.panel(name, time_scale(span), scale, label if len(names) == 1 else fill(label, 20))
-            panel.min_named = 1
-            for number, (point, series) in enumerate(means.items()):
-                line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
-                _space_markers(line, series.x, (number + 0.5) / len(means))
-            top = min(1.3 * largest, max(series.largest for series in means.values()))
-            if not scale.unit and largest >= 1e6:
-                # Matplotlib would put a factor above the axis, where the markers of faults are.
-                panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
-            bottom = min(0.0, *(float(series.y.min()) for series in means.values()))
-            panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
-        draw_time_axis(builder, span)
-        shared = tuple(window for window in faults[0] if all(window in others for others in faults))
-        draw_faults(builder, shared, time_scale(span))
+            draw_step_panel(builder, variants, name, panels[name])
     name, title, caption = texts
-    note += " Band: the 95 % sampling error of the simulated requests." * has_sampling_error
-    return builder.finish(name, title, caption + note + " Faults: those that all variants have in run 0." * any(faults))
+    return finish_over_time(builder, variants, name, title, caption + note)
 
 
-@_with_few_variants
-def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
-    """The throughput of each load over time: bytes where it moves data in Pangu, and otherwise answered requests."""
-    moved, panels = _collect_loads(variants, lambda run: run.byte_rates), {}
+def collect_throughput(variants: Variants) -> dict[str, StepCurves]:
+    """Return the throughput of each load: bytes where it moves data in Pangu, and otherwise answered requests."""
+    moved = _collect_loads(variants, lambda run: run.byte_rates)
+    panels: dict[str, StepCurves] = {}
     for load, answered in _collect_loads(variants, lambda run: run.request_rates).items():
         has_bytes = any(series.largest for runs in moved.get(load, {}).values() for series in runs)
-        is_complete = has_bytes and moved[load].keys() == answered.keys()
-        panels[load] = (f"throughput of {load}", *(("B/s", moved[load]) if is_complete else ("1/s", answered)))
+        unit, curves = ("B/s", moved[load]) if has_bytes and moved[load].keys() == answered.keys() else ("1/s", answered)
+        panels[load] = (f"throughput of {load}", unit, curves)
+    return panels
+
+
+@with_few_variants
+def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The throughput of each load over time."""
+    if not (panels := collect_throughput(variants)):
+        return _NO_REQUESTS
     caption = "Requests of each load that were answered per second; for a load of Pangu, the bytes that it moved."
-    texts = "throughput", "Throughput of each variant", caption
-    return _draw_over_time(variants, layout, panels, texts) if panels else _NO_REQUESTS
+    return _draw_over_time(variants, layout, panels, ("throughput", "Throughput", caption))
 
 
-@_with_few_variants
+@with_few_variants
+def draw_latency(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The median and the p99 of each load's latency over time."""
+    if not (loads := _collect_loads(variants, lambda run: run.percentiles)):
+        return _NO_REQUESTS
+    builder, names, note = _start(variants, layout, list(loads))
+    with paper_style():
+        for load in names:
+            _draw_latency_panel(builder, variants, load, loads[load])
+    caption = (
+        "Percentiles of the latency of the requests that ended in each window. A triangle at the end: the oldest "
+        "request that had not ended, if it is older than a window."
+    )
+    return finish_over_time(builder, variants, "latency", "Latency", caption + FAILURES_NOTE + note)
+
+
+def _draw_latency_panel(
+    builder: FigureBuilder, variants: Variants, load: str, percentiles: Mapping[Point, list[dict[int, Series]]]
+) -> None:
+    percents = PERCENTS if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN else PERCENTS[-1:]
+    curves = {
+        (point, percent): average_windows([run[percent] for run in runs])
+        for point, runs in percentiles.items()
+        for percent in percents
+    }
+    open_s = max(run.oldest_open_s.get(load, 0.0) for point in percentiles for run in variants.read_runs(point))
+    values_s = np.concatenate([[open_s], *(series.y[np.isfinite(series.y)] for series in curves.values())])
+    panel = _add_time_panel(builder, variants, load, _scale_durations(values_s), f"latency of {load}")
+    for number, ((point, percent), series) in enumerate(curves.items()):
+        style = variants.get_style(point)
+        if len(percents) > 1:
+            style = replace(style, dash=SOLID if percent == 50 else DOTTED)
+        if not variants.axes and style.colour == BLUE:
+            # A dot shows a window between two idle ones.
+            style = replace(style, colour=BLUE if percent == 50 else VERMILLION, marker=".")
+        label = f"p{percent}, {variants.format_values(point)}" if len(variants.shown) > 1 else f"p{percent}"
+        line = panel.line(label, series, style)
+        if variants.axes:
+            _space_markers(line, series.x, (number + 0.5) / len(curves))
+    if open_s:
+        panel.open_mark("not ended", _find_span(variants).duration_s, open_s, VERMILLION)
+    _limit_durations(panel, "y", values_s)
+
+
+@with_few_variants
 def draw_recovery(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The chunks that miss replicas, over time."""
     curves = _collect(variants, lambda run: run.missing).get("chunks", {})
@@ -193,7 +265,7 @@ def draw_recovery(variants: Variants, layout: Layout) -> Drawing | Omitted:
     return _draw_over_time(variants, layout, panels, ("recovery", "Recovery of each variant", caption))
 
 
-@_with_few_variants
+@with_few_variants
 def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The share of each resource of Fuxi that processes use, over time."""
     panels = {
@@ -207,13 +279,33 @@ def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
     return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no resource of Fuxi was requested")
 
 
-@_with_few_variants
+@with_few_variants
+def draw_job_transfers(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The input, shuffle and output rates of jobs over time (Dean and Ghemawat, OSDI 2004, figure 3)."""
+    panels = {
+        name: (name, "B/s", curves)
+        for name, curves in _collect(variants, lambda run: run.job_rates).items()
+        if any(series.largest for runs in curves.values() for series in runs)
+    }
+    caption = (
+        "Bytes per second that all jobs read from Pangu (input), fetch from earlier tasks (shuffle), and write to Pangu "
+        "(output, without replicas). The area under a line is the bytes moved, including those of reruns and backups."
+    )
+    texts = "job-transfers", "Transfer rates of jobs", caption
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no job has moved data")
+
+
+@with_few_variants
 def draw_plugin_metrics(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The values that plug-ins have recorded, over time."""
     recorded = _collect(variants, lambda run: run.recorded)
     panels = {name: (*describe_plugin_metric(name), curves) for name, curves in recorded.items()}
-    texts = "plugin-metrics", plugin_metrics.TITLE, plugin_metrics.CAPTION
-    return _draw_over_time(variants, layout, panels, texts) if panels else plugin_metrics.NOTHING_RECORDED
+    caption = (
+        "Mean of the values that plug-ins recorded in each window; it is 0 before the first, and holds until the next. "
+        "For a name that ends in _count, their sum so far."
+    )
+    texts = "plugin-metrics", "Metrics of plug-ins", caption
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no plug-in has recorded a metric")
 
 
 # Distributions
@@ -256,7 +348,7 @@ def _draw_distributions(
             # The slowest hundredth would squeeze the rest of a CDF.
             values_s = np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
             panel = builder.panel(name, _scale_durations(values_s), _PERCENT, y_label)
-            panel.min_named = 1
+            panel.min_named = 1 if variants.axes else 2
             for number, (point, (series, is_bound)) in enumerate(curves.items()):
                 line = panel.line(variants.format_values(point), series, variants.get_style(point), spread="x-band")
                 is_marked = _space_markers(line, np.log(series.y) if is_tail else series.y, (number + 0.5) / len(curves))
@@ -287,29 +379,30 @@ def _draw_latencies(variants: Variants, layout: Layout, is_tail: bool) -> Drawin
     return _draw_distributions(variants, layout, panels, texts, is_tail=is_tail) if panels else _NO_REQUESTS
 
 
-@_with_few_variants
+@with_few_variants
 def draw_latency_cdf(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The cumulative distribution of each load's latency."""
     return _draw_latencies(variants, layout, is_tail=False)
 
 
-@_with_few_variants
+@with_few_variants
 def draw_latency_tail(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The complementary distribution of each load's latency, on a logarithmic axis."""
     return _draw_latencies(variants, layout, is_tail=True)
 
 
-@_with_few_variants
+@with_few_variants
 def draw_completion(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The cumulative distribution of the completion time of jobs."""
-    if not (samples := _collect(variants, lambda run: run.durations).get("fuxi.job_completion_s")):
-        return Omitted("no job was submitted, or none ran after the warm-up")
+    samples = _collect(variants, lambda run: run.durations).get("fuxi.job_completion_s", {})
+    if all(run.count <= 1 for runs in samples.values() for run in runs):
+        return Omitted("no job was submitted, or no run has several after the warm-up")
     caption = "Share of the jobs that finished within a time of their submission (fuxi.job_completion_s)."
     panels = {"jobs": ("job completion time", "jobs", samples)}
     return _draw_distributions(variants, layout, panels, ("completion", "Completion time of jobs", caption))
 
 
-@_with_few_variants
+@with_few_variants
 def draw_repair_times(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The cumulative distribution of the time from the detection of a lost replica to its repair."""
     samples = _collect(variants, lambda run: run.durations).get("pangu.chunk_repair_after_detection_s", {})

@@ -20,11 +20,13 @@ from typing import Any, BinaryIO, NamedTuple
 
 import numpy as np
 
-from feitian_sim.experiments.answer.phases import fault_windows
+from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
 from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import SECOND, EnvironmentFailure, Unfinished
+from feitian_sim.kernel.incident import Period, Trigger
 from feitian_sim.report.curves import curves_of
+from feitian_sim.report.run_data import read_timeline
 from feitian_sim.report.stored_run import StoredRun, is_routine
 
 #: The groups that are not machines, in display order.
@@ -78,6 +80,7 @@ def write_trace(
     path = output or child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
     sources = (
         _faults(run),
+        _states(run),
         _requests(run, from_s, to_s),
         _facts(run, from_s, to_s),
         _lifetimes(recording),
@@ -119,6 +122,19 @@ def _faults(run: StoredRun) -> Iterator[_Slice]:
         is_over = fault.end_s < run.duration_s or (fault.kind, fault.target, fault.end_s) in ended
         end_ns = _ns(fault.end_s) if is_over else None
         yield _Slice(_ns(fault.start_s), end_ns, _FAULTS, fault.kind, "fault", f"{fault.kind} {fault.target}", {})
+
+
+def _states(run: StoredRun) -> Iterator[_Slice]:
+    """Yield the numbered triggers, and the periods of each system on a track for each state."""
+    timeline = read_timeline(run.tables)
+    spans: list[tuple[str, str, Trigger | Period]] = [
+        *(("triggers", f"#{trigger.number} {trigger.text}", trigger) for trigger in timeline.triggers),
+        *((f"{period.system}: {period.state}", period.state, period) for period in timeline.periods),
+    ]
+    for track, name, span in spans:
+        yield _Slice(
+            _ns(span.start_s), None if span.end_s is None else _ns(span.end_s), _CLUSTER, track, "state", name, {}
+        )
 
 
 def _fields(run: StoredRun, kind: str, rows: Any) -> Iterator[dict[str, Any]]:

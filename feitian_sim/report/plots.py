@@ -38,8 +38,9 @@ class Plotter:
     ) -> Drawing:
         """Return the figure ``name``, a matplotlib Figure. Its ``save(folder)`` writes PDF, SVG, PNG and CSV files.
 
+        Its ``data()`` returns the rows of that CSV file as a DataFrame.
         ``width_in`` is the width in inches. With ``ax``, the panels are drawn into your own axes instead, one for each.
-        ``panels`` chooses panels, by the names in the figure's CSV file; by default the first ones are drawn.
+        ``panels`` chooses panels, by the names in the figure's CSV file. By default all are drawn.
         ``bin_s`` is the width in seconds of the windows of rates and percentiles over time; for what was only sampled,
         their edges move to multiples of ``sample_every``.
 
@@ -102,11 +103,14 @@ class Plots(Plotter):
         """The same as ``plot(name)``."""
         return self(name, width_in, baseline=baseline)
 
-    recovery = _method("recovery", "Redundancy, repair and clients' throughput on one time axis.")
-    throughput = _method("throughput", "Clients' throughput by operation.")
-    latency = _method("latency", "Latency percentiles over time.")
+    recovery = _method(
+        "recovery", "The states of all systems, Pangu's repair and the loads' throughput on one time axis."
+    )
+    throughput = _method("throughput", "The throughput of each load over time.")
+    latency = _method("latency", "The median and the p99 of each load's latency over time.")
+    latency_cdf = _method("latency-cdf", "The distribution of each load's latency.")
     redundancy = _method("redundancy", "Chunks by missing replicas over time.")
-    repair = _method("repair", "Repair throughput and queue over time.")
+    repair = _method("repair", "The repair queue over time.")
     traffic = _method("traffic", "Traffic by class of link over time.")
     power = _method("power", "Power of machines, disks and switches over time.")
     disk_use = _method("disk-use", "Disk utilisation of each machine at the start and end of the run.")
@@ -116,23 +120,22 @@ class Plots(Plotter):
     job_queue = _method("job-queue", "Numbers of waiting and running jobs and task instances over time.")
     completion = _method("completion", "Distributions of job completion time and slowdown.")
     job_gantt = _method("job-gantt", "Gantt chart of the job with the most failed and backup attempts.")
+    job_transfers = _method("job-transfers", "Input, shuffle and output rates of jobs over time.")
     job_dag = _method("job-dag", "The tasks of the largest job with the critical path.")
     quota = _method("quota", "Shares of quota groups over time.")
     decisions = _method("decisions", "Latency and rate of the FuxiMaster's decisions.")
-    service = _method("service", "Requests to services, their latency, and the partitions over time.")
-    tables = _method("tables", "OTS operation rates, latency and partition counts over time.")
-    objects = _method("objects", "OSS operation rates, latency and stored bytes over time.")
+    service = _method("service", "The partitions of services, such as OTS, over time.")
+    objects = _method("objects", "The bytes that OSS stores over time.")
     instances = _method("instances", "ECS host use, capacity sold, VM outages and rejected VM requests over time.")
     migrations = _method("migrations", "Pre-copy rounds, duration and downtime of live migrations.")
-    databases = _method("databases", "Transaction rate, commit latency and read-replica lag of databases, over time.")
-    pages = _method("pages", "Page rate, page latency and serving instances of web applications, over time.")
+    databases = _method("databases", "The lag of read replicas over time.")
+    pages = _method("pages", "The instances of web applications over time.")
     goodput = _method("goodput", "Goodput, failures and attempts of each service whose requests failed or were retried.")
-    layers = _method("layers", "What the first fault did in each layer of the platform, from the hardware up to users.")
-    queries = _method("queries", "How long statements of ODPS take, and the queries that run and wait, over time.")
+    queries = _method("queries", "The queries of ODPS that run and wait over time.")
     waiting = _method("waiting", "Tail distribution of the time that requests wait for a CPU core.")
-    coordination = _method("coordination", "Rate and latency of Nuwa's clients over time.")
-    rollout = _method("rollout", "Versions by module over time, and the impact on users.")
+    rollout = _method("rollout", "Versions by module over time.")
     alarms = _method("alarms", "Alarms by rule over time, and the faults that happened.")
     detection = _method("detection", "Recall, precision, time to detect and false alarms by kind of fault.")
     attempts = _method("attempts", "Attack attempts of a compromised machine, by rejection reason.")
+    cdf = _method("cdf", "The distributions that the scenario's ``show`` names, over all runs.")
     plugin_metrics = _method("plugin-metrics", "The values that plug-ins have recorded, over time.")

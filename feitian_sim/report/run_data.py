@@ -15,11 +15,15 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.answer.loads import withhold_copy_times
 from feitian_sim.experiments.results.confinement import check_tree, confined
 from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
 from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.incident import Timeline
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.shortfall import read_shortfalls
 from feitian_sim.kernel.units import SECOND, parse_duration
 
 
@@ -73,13 +77,7 @@ class RunData:
     @cached_property
     def scenario(self) -> Mapping[str, Any]:
         """The resolved scenario as data."""
-        from ruamel.yaml.error import YAMLError
-
-        try:
-            loaded = deepcopy(_parse_yaml(self.scenario_text))
-        except YAMLError:
-            raise EnvironmentFailure(f"{self.folder}/scenario.resolved.yaml is damaged: run the scenario again") from None
-        return loaded if isinstance(loaded, dict) else {}
+        return read_scenario(self.folder)
 
     @property
     def name(self) -> str:
@@ -125,6 +123,11 @@ class RunData:
         return self.finished("base")
 
     @cached_property
+    def timeline(self) -> Timeline:
+        """The triggers, periods and segments of run 0, from its facts."""
+        return read_timeline(self.runs[0]) if self.runs else Timeline()
+
+    @cached_property
     def baseline(self) -> Tables | None:
         """The fault-free baseline: the first run repeated without faults, if there is one."""
         finished = self.finished("baseline")
@@ -134,6 +137,23 @@ class RunData:
         """Return the finished runs under ``runs/<axes>``: ``base``, ``baseline``, or one variant of a study."""
         done = sorted(confined(self.folder, "runs", axes).glob("run=*/DONE"))
         return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)
+
+
+def read_scenario(folder: Path) -> Mapping[str, Any]:
+    """Return the resolved scenario of a results folder as data; empty if it has none. Raises EnvironmentFailure."""
+    from ruamel.yaml.error import YAMLError
+
+    path = folder / "scenario.resolved.yaml"
+    try:
+        loaded = deepcopy(_parse_yaml(path.read_text(encoding="utf-8"))) if path.is_file() else None
+    except YAMLError:
+        raise EnvironmentFailure(f"{path} is damaged: run the scenario again") from None
+    return loaded if isinstance(loaded, dict) else {}
+
+
+def read_timeline(run: Tables) -> Timeline:
+    """Return the triggers, periods and segments of a run, without the times that it withholds."""
+    return withhold_copy_times(build_timeline(run), run, read_shortfalls(run))
 
 
 def read_document(path: Path) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """Series: pure arithmetic that turns fact columns into the numbers that a figure shows.
 
-The runs of one scenario are combined into a median, with a band from the minimum to the maximum. Figures that compare
-variants show the mean with its confidence interval instead, as the tables of a comparison do.
+The figures that runs and studies share show the mean over runs with its confidence interval, as the tables do. The
+figures of single systems show the median, with a band from the minimum to the maximum.
 """
 
 from __future__ import annotations
@@ -129,6 +129,11 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     return Series(x, middle, low, high)
 
 
+def step_series(windows: Floats, runs: list[Floats]) -> Series:
+    """Convert per-window values to a step curve that extends to the end of the last window."""
+    return over_runs(windows, [np.append(values, values[-1]) for values in runs])
+
+
 def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -> Series:
     """Add the 95 % band of sampling error to one run's step curve, which is proportional to the column ``amount``.
 
@@ -148,14 +153,45 @@ def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -
 
 
 def mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
-    """Combine runs of non-negative values into their mean, with its 95 % interval by Student's t; NaN where any is."""
+    """Combine runs of non-negative values into their mean, with its 95 % interval by Student's t.
+
+    A run that is NaN at a point is left out there.
+    """
     if len(runs) == 1:
         return Series(x, runs[0])
     from scipy.special import stdtrit
 
-    mean = np.mean(runs, axis=0)
-    half = stdtrit(len(runs) - 1, (1 + CONFIDENCE) / 2) * np.std(runs, axis=0, ddof=1) / np.sqrt(len(runs))
+    values = np.stack(runs)
+    known = np.count_nonzero(~np.isnan(values), axis=0)
+    mean = np.nansum(values, axis=0) / np.where(known > 0, known, np.nan)
+    freedom = np.where(known > 1, known - 1, np.nan)
+    half = stdtrit(freedom, (1 + CONFIDENCE) / 2) * np.sqrt(np.nansum((values - mean) ** 2, axis=0) / (freedom * known))
     return Series(x, mean, np.maximum(mean - half, 0.0), mean + half)
+
+
+def average_steps(runs: Sequence[Series]) -> Series:
+    """Return the mean of step curves, up to the end of the shortest. A single run keeps its sampling error."""
+    if len(runs) == 1 and runs[0].low is not None:
+        return runs[0]
+    times_s = np.unique(np.concatenate([run.x for run in runs]))
+    times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
+    return mean_over_runs(times_s, [held(run.x, run.y, times_s) for run in runs])
+
+
+def average_windows(runs: Sequence[Series]) -> Series:
+    """Return the mean of curves that have a point in the middle of each window, at the points of the coarsest.
+
+    It is a bound where at least half of its values are. A single run keeps its sampling error.
+    """
+    if len(runs) == 1:
+        return runs[0]
+    x = min((run.x for run in runs), key=len)
+    values, bounds = [], np.zeros(len(x))
+    for run in runs:
+        nearest = np.searchsorted((run.x[:-1] + run.x[1:]) / 2, x)
+        values.append(run.y[nearest])
+        bounds += 0 if run.is_bound is None else run.is_bound[nearest]
+    return replace(mean_over_runs(x, values), is_bound=2 * bounds >= np.maximum(np.isfinite(values).sum(axis=0), 1))
 
 
 def held_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:

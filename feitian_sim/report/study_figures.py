@@ -11,7 +11,7 @@ from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
-from feitian_sim.report import comparison, condition_figures, overlays, scaling, sweep_figure
+from feitian_sim.report import comparison, condition_figures, overlays, scaling, shown_distributions, sweep_figure
 from feitian_sim.report.figure_builder import Drawing, Layout, Omitted, draw_named
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.plots import Plotter, as_list
@@ -37,10 +37,13 @@ def _showing(draw: _Figure, *names: str) -> _Figure:
 
 
 OVERLAYS: _Figures = {
+    "cdf": shown_distributions.draw,
     "latency-throughput": _showing(overlays.draw_latency_throughput, *LATENCIES),
     "completion": overlays.draw_completion,
+    "job-transfers": overlays.draw_job_transfers,
     "throughput": _showing(overlays.draw_throughput, *THROUGHPUTS),
     "recovery": _showing(overlays.draw_recovery, *REPAIR_TIMES),
+    "latency": _showing(overlays.draw_latency, *LATENCIES),
     "latency-cdf": _showing(overlays.draw_latency_cdf, *LATENCIES),
     "latency-tail": _showing(overlays.draw_latency_tail, *LATENCIES),
     "utilization": overlays.draw_utilization,
@@ -76,7 +79,6 @@ FIGURES: Mapping[str, _Figures] = {
         **OVERLAYS,
         "recovery": _draw_recovery,
         "disk-fill": condition_figures.draw_disk_fill,
-        "latency-curves": _showing(comparison.latency_curves, *LATENCIES),
     },
 }
 

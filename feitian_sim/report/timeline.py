@@ -1,14 +1,13 @@
-"""Draws the shared parts of time-series figures: time axis, shaded fault windows and recovery phases.
+"""Draws the shared parts of time-series figures: the time axis, the numbered triggers and the cuts.
 
-Rare faults are shaded and labelled with their target. Frequent faults of one kind become ticks above the top panel,
-counted in the legend. If there are many kinds, only the most frequent are named, and the others share a row of ticks.
-Each recovery phase is a thin vertical line through all panels, with a marker above the top panel and its time in the
-legend.
+A trigger is a line with its number above the top panel, and is shaded until it ends. Any other cut is a dotted
+line. In a run with many segments, triggers are only ticks above the top panel, in a row for each frequent kind.
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Protocol
 
@@ -17,14 +16,13 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 from matplotlib.transforms import ScaledTranslation
 
-from feitian_sim.experiments.answer.phases import Phase, Window, fault_windows, phases
+from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
+from feitian_sim.kernel.incident import Timeline, Trigger
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import MARK_ROW_POINTS, FigureBuilder
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import (
     BLUE,
-    DASH_DOT,
-    DASHED,
     DOTTED,
     GREEN,
     MARK_GREY,
@@ -37,23 +35,12 @@ from feitian_sim.report.style import (
     paper_style,
 )
 
-#: If there are more fault windows of one kind, they are drawn as ticks.
-_SHADED_WINDOWS = 6
-#: Maximum number of kinds of faults with their own row in the legend.
+#: Maximum number of kinds of triggers with their own row in the legend.
 _NAMED_KINDS = 5
-#: Markers that are closer than this share of the axis are stacked.
-_CROWDED = 0.035
-#: Targets that make a label longer are left out of the legend: a network partition can have a hundred machines.
-_LABEL_CHARACTERS = 36
+#: Numbers of triggers that are closer than this share of the axis are written as one label.
+_CROWDED = 0.09
 _TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
-
-_MARKS: dict[str, tuple[str, Dash]] = {
-    "fault": ("v", SOLID),
-    "detected": ("D", DASHED),
-    "master back": ("s", DASHED),
-    "repairing": ("^", DOTTED),
-    "restored": ("o", DASH_DOT),
-}
+_CUT = "a state starts or ends"
 
 
 class TimeSpan(Protocol):
@@ -73,33 +60,29 @@ def time_scale(data: TimeSpan) -> Scale:
     return run_time(data.duration_s)
 
 
+def format_runs(data: RunData) -> str:
+    """Return the caption sentence that explains the line and band over several runs; empty for one run."""
+    count = len(data.runs)
+    return f" Line: median of {count} runs; band: smallest to largest run; marks: run 0." if count > 1 else ""
+
+
 def draw_timeline(builder: FigureBuilder, data: RunData) -> None:
-    """Shade the fault windows, mark the recovery phases, and give all panels the same time axis."""
-    if not data.runs:
-        return
-    scale = time_scale(data)
-    with paper_style():
-        draw_time_axis(builder, data)
-        first = data.runs[0]
-        draw_faults(builder, fault_windows(first, data.duration_s), scale)
-        _phases(builder, phases(first, data.duration_s), scale, data.duration_s)
+    """Give all panels the same time axis, and mark the triggers and cuts of run 0."""
+    if data.runs:
+        with paper_style():
+            draw_time_axis(builder, data)
+            draw_marks(builder, data.timeline, 0.0, data.duration_s)
 
 
 def draw_span(builder: FigureBuilder, data: RunData, start_s: float, end_s: float) -> None:
-    """Show only a part of run 0 on the time axis, and shade the faults within it."""
+    """Show only a part of run 0 on the time axis, and mark the triggers and cuts within it."""
     builder.check_choice()
     margin_s = 0.02 * max(end_s - start_s, 1e-9)
     low_s, high_s = max(0.0, start_s - margin_s), end_s + margin_s
     for panel in builder.panels:
-        scale = panel.x_scale
-        inside = [
-            replace(window, start_s=max(window.start_s, low_s), end_s=min(window.end_s, high_s))
-            for window in fault_windows(data.runs[0], data.duration_s)
-            if window.start_s <= high_s and window.end_s >= low_s
-        ]
-        panel.axes.set_xlim(low_s / scale.factor, high_s / scale.factor)
+        panel.axes.set_xlim(low_s / panel.x_scale.factor, high_s / panel.x_scale.factor)
         panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=7, steps=[1, 2, 5, 10]))
-        draw_faults(builder, tuple(inside), scale)
+    draw_marks(builder, data.timeline, low_s, high_s)
     builder.panels[-1].axes.set_xlabel(f"simulated time ({builder.panels[-1].x_scale.unit})")
 
 
@@ -115,8 +98,8 @@ def draw_time_axis(builder: FigureBuilder, data: TimeSpan) -> None:
         else:
             panel.axes.tick_params(labelbottom=False)
     if data.warmup_s > 0:
-        warmup = Window("", "", 0.0, data.warmup_s)
-        _shade(builder, "warm-up (not measured)", warmup, scale, ("#CCCCCC", "xxx"), is_veil=True)
+        _shade(builder, "warm-up (not measured)", 0.0, data.warmup_s, ("#CCCCCC", "xxx"), is_veil=True)
+        builder.note_span("warm-up (not measured)", 0.0, data.warmup_s)
 
 
 def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
@@ -133,80 +116,99 @@ def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], mark
     builder.mark(label + count, Line2D([], [], color=colour, linestyle="none", marker=marker, markersize=4))
 
 
-def draw_faults(builder: FigureBuilder, windows: tuple[Window, ...], scale: Scale) -> None:
-    """Shade the windows of rare faults, mark the start of permanent ones, and draw ticks for frequent ones."""
-    kinds = [kind for kind, _ in Counter(window.kind for window in windows).most_common()]
-    # One more kind takes no more room by its name than as "1 more kind".
-    named = kinds if len(kinds) <= _NAMED_KINDS + 1 else kinds[:_NAMED_KINDS]
-    for index, kind in enumerate(sorted(named)):
-        fill = WINDOW_FILLS[index % len(WINDOW_FILLS)]
-        alike = [window for window in windows if window.kind == kind]
-        if len(alike) > _SHADED_WINDOWS:
-            _ticks(builder, f"{kind} ({len(alike)} times)", alike, scale)
-            continue
-        label = f"{kind} {alike[0].target}".strip() if len(alike) == 1 else f"{kind} ({len(alike)} times)"
-        label = label if len(label) <= _LABEL_CHARACTERS else kind
-        permanent = [window for window in alike if window.is_permanent]
-        for window in alike:
-            if not window.is_permanent:
-                _shade(builder, label, window, scale, fill)
-        if permanent:
-            _mark_starts(builder, label if len(permanent) == len(alike) else f"{kind}, to the end", permanent, scale)
-    others = [window for window in windows if window.kind not in named]
-    if others:
-        _ticks(builder, f"{len(kinds) - len(named)} more kinds ({len(others)} times)", others, scale)
+def draw_marks(builder: FigureBuilder, timeline: Timeline, from_s: float, until_s: float) -> None:
+    """Mark the triggers and the cuts between two times. The figure's data gets a row for each."""
+    triggers = [
+        replace(trigger, start_s=max(trigger.start_s, from_s))
+        for trigger in timeline.triggers
+        if trigger.start_s <= until_s and (trigger.end_s is None or trigger.end_s >= from_s)
+    ]
+    for trigger in triggers:
+        end_s = until_s if trigger.end_s is None else min(trigger.end_s, until_s)
+        builder.note_span(f"#{trigger.number} {trigger.kind}", trigger.start_s, end_s)
+    if len(timeline.segments) > MAX_SEGMENTS:
+        _draw_ticks(builder, triggers)
+        return
+    groups: dict[str, list[Trigger]] = {}
+    for trigger in triggers:
+        groups.setdefault(trigger.kind + ", to the end" * (trigger.end_s is None), []).append(trigger)
+    for index, (kind, alike) in enumerate(groups.items()):
+        label = f"{_format_numbers(alike)} {kind}"
+        for trigger in alike:
+            _draw_cut(builder, trigger.start_s, SOLID)
+            if trigger.end_s is not None and trigger.end_s > trigger.start_s:
+                _shade(builder, label, trigger.start_s, trigger.end_s, WINDOW_FILLS[index % len(WINDOW_FILLS)])
+        builder.mark(label, Line2D([], [], color=MARK_GREY, linewidth=0.5))
+    _write_numbers(builder, triggers, _CROWDED * (until_s - from_s))
+    of_triggers_s = {time_s for trigger in timeline.triggers for time_s in (trigger.start_s, trigger.end_s)}
+    for time_s in timeline.cuts_s[1:]:
+        if from_s <= time_s <= until_s and time_s not in of_triggers_s:
+            _draw_cut(builder, time_s, DOTTED)
+            builder.mark(_CUT, Line2D([], [], color=MARK_GREY, linewidth=0.5, linestyle=DOTTED))
+            builder.note_span("cut", time_s, time_s)
+
+
+def _format_numbers(triggers: Sequence[Trigger]) -> str:
+    """Return ``#1, 3`` or, for more than two consecutive numbers, ``#1-4``."""
+    numbers = [trigger.number for trigger in triggers]
+    if 2 < len(numbers) == numbers[-1] - numbers[0] + 1:
+        return f"#{numbers[0]}\N{EN DASH}{numbers[-1]}"
+    return "#" + ", ".join(map(str, numbers))
+
+
+def _write_numbers(builder: FigureBuilder, triggers: Sequence[Trigger], min_distance_s: float) -> None:
+    groups: list[list[Trigger]] = []
+    for trigger in triggers:
+        if not groups or trigger.start_s - groups[-1][0].start_s >= min_distance_s:
+            groups.append([])
+        groups[-1].append(trigger)
+    top = builder.panels[0]
+    for group in groups:
+        top.axes.annotate(
+            _format_numbers(group),
+            (group[0].start_s / top.x_scale.factor, 1.0),
+            xycoords=top.axes.get_xaxis_transform(),
+            xytext=(0, 2 + MARK_ROW_POINTS * builder.mark_rows),
+            textcoords="offset points",
+            ha="center",
+            fontsize=6.5,
+            annotation_clip=False,
+        )
+    # A line of text is as high as two rows of ticks.
+    builder.mark_rows += 2 * bool(groups)
+
+
+def _draw_cut(builder: FigureBuilder, time_s: float, dash: Dash) -> None:
+    for panel in builder.panels:
+        panel.axes.axvline(time_s / panel.x_scale.factor, color=MARK_GREY, linewidth=0.5, linestyle=dash, zorder=2)
 
 
 def _shade(
-    builder: FigureBuilder, label: str, window: Window, scale: Scale, fill: tuple[str, str], *, is_veil: bool = False
+    builder: FigureBuilder, label: str, start_s: float, end_s: float, fill: tuple[str, str], *, is_veil: bool = False
 ) -> None:
     """Shade a time window in all panels. With ``is_veil``, draw it translucently over the other windows."""
     colour, hatch = fill
     series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#BBBBBB"}
     series_style |= {"alpha": 0.45} if is_veil else {}
-    start, end = window.start_s / scale.factor, window.end_s / scale.factor
     for panel in builder.panels:
-        if end > start:
-            panel.axes.axvspan(start, end, linewidth=0, zorder=0.5 if is_veil else 0, **series_style)
-        else:
-            panel.axes.axvline(start, color=MARK_GREY, linewidth=0.6, zorder=1)
+        factor = panel.x_scale.factor
+        panel.axes.axvspan(start_s / factor, end_s / factor, linewidth=0, zorder=0.5 if is_veil else 0, **series_style)
     builder.mark(label, matplotlib.patches.Patch(linewidth=0.4, **series_style))
-    builder.note_span(label, window.start_s, window.end_s)
 
 
-def _mark_starts(builder: FigureBuilder, label: str, windows: list[Window], scale: Scale) -> None:
-    for panel in builder.panels:
-        for window in windows:
-            panel.axes.axvline(window.start_s / scale.factor, color=MARK_GREY, linewidth=0.6, zorder=1)
-    _ticks(builder, label, windows, scale, marker="x")
-
-
-def _ticks(builder: FigureBuilder, label: str, windows: list[Window], scale: Scale, marker: str = "|") -> None:
-    """Draw ticks in a row above the top panel: one row for each kind of fault."""
-    row, colour = builder.mark_rows, _TICK_COLOURS[builder.mark_rows % len(_TICK_COLOURS)]
-    for window in windows:
-        builder.note_span(label, window.start_s, window.end_s)
-    _above(builder, [window.start_s / scale.factor for window in windows], row, marker, colour)
-    builder.mark(label, Line2D([], [], color=colour, linestyle="none", marker=marker, markersize=4))
-
-
-def _phases(builder: FigureBuilder, reported: tuple[Phase, ...], scale: Scale, duration_s: float) -> None:
-    first_row = row = builder.mark_rows
-    last_s = -duration_s
-    for phase in reported:
-        row = row + 1 if phase.time_s - last_s < _CROWDED * duration_s else first_row
-        last_s = phase.time_s
-        marker, dash = _MARKS[phase.name]
-        x = phase.time_s / scale.factor
-        for panel in builder.panels:
-            panel.axes.axvline(x, color=MARK_GREY, linewidth=0.6, linestyle=dash, zorder=2)
-        _above(builder, [x], row, marker, MARK_GREY)
-        builder.note_span(phase.name, phase.time_s, phase.time_s)
-    for name, (marker, dash) in _MARKS.items():
-        times = [scale.format(phase.time_s) for phase in reported if phase.name == name]
-        if times:
-            handle = Line2D([], [], color=MARK_GREY, linewidth=0.6, linestyle=dash, marker=marker, markersize=3)
-            builder.mark(f"{name} at {', '.join(times)}" if len(times) < 3 else f"{name} ({len(times)} times)", handle)
+def _draw_ticks(builder: FigureBuilder, triggers: Sequence[Trigger]) -> None:
+    """Draw a row of ticks above the top panel for each frequent kind of trigger, and one for all others."""
+    kinds = [kind for kind, _ in Counter(trigger.kind for trigger in triggers).most_common()]
+    # One more kind takes no more room by its name than as "1 more kind".
+    named = kinds if len(kinds) <= _NAMED_KINDS + 1 else kinds[:_NAMED_KINDS]
+    rows: dict[str, list[float]] = {kind: [] for kind in named}
+    for trigger in triggers:
+        label = trigger.kind if trigger.kind in named else f"{len(kinds) - len(named)} more kinds"
+        rows.setdefault(label, []).append(trigger.start_s / builder.panels[0].x_scale.factor)
+    for (label, x), colour in zip(rows.items(), _TICK_COLOURS, strict=False):
+        _above(builder, x, builder.mark_rows, "|", colour)
+        count = "" if len(x) == 1 else f" ({len(x):,} times)"
+        builder.mark(label + count, Line2D([], [], color=colour, linestyle="none", marker="|", markersize=4))
 
 
 def _above(builder: FigureBuilder, x: list[float], row: int, marker: str, colour: str) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
@@ -14,10 +14,12 @@ from feitian_sim.experiments.studies.labels import choose_detail, describe_value
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
 from feitian_sim.experiments.studies.study import Point, create_points
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.incident import Timeline, divide
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import CHOSEN_WINDOW_S, Scale
-from feitian_sim.report.run_curves import RunCurves, read_run
+from feitian_sim.report.run_curves import RunCurves, open_run, read_run
 from feitian_sim.report.style import VARIANTS, SeriesStyle, variant_style
 
 
@@ -167,6 +169,27 @@ class Variants:
         if key not in self._runs:
             self._runs[key] = [read_run(done.parent) for done in self._list_runs(point)]
         return self._runs[key]
+
+    @property
+    def timeline(self) -> Timeline:
+        """What figures over time mark: the triggers that all shown variants have in run 0."""
+        first, *others = (self.read_runs(point)[0] for point in self.shown)
+        keys = [{(trigger.kind, trigger.start_s, trigger.end_s) for trigger in run.triggers} for run in others]
+        triggers = tuple(
+            trigger
+            for trigger in first.triggers
+            if all((trigger.kind, trigger.start_s, trigger.end_s) in known for known in keys)
+        )
+        return Timeline(triggers=triggers, segments=divide(triggers, (), first.warmup_s, first.duration_s))
+
+    def describe_runs(self) -> str:
+        """Return the sentence of a caption on the runs behind each line."""
+        count = max(len(self.read_runs(point)) for point in self.shown)
+        return f" Means of {count} runs, with 95 % confidence intervals." if count > 1 else " One run of each variant."
+
+    def open_runs(self, point: Point) -> Iterator[Tables]:
+        """Yield the facts of a variant's finished runs, in the order of :meth:`read_runs`."""
+        return (open_run(done.parent) for done in self._list_runs(point))
 
     def read_shortfalls(self, point: Point) -> list[Shortfall]:
         """Return the shortfalls of a variant's finished runs."""

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.answer import answer
+from feitian_sim.experiments.answer import loads
 from feitian_sim.report import curves, latency_samples
 from feitian_sim.report.figures import goodput, repair
 from feitian_sim.scenario import build
@@ -43,8 +43,8 @@ def test_nothing_is_read_while_every_server_is_paused():
     assert np.mean(reads.y[:-1]) == pytest.approx(result.metrics["pangu.read_bytes_per_s"], rel=0.005)
     summary = collect_answer(loaded, result)
     assert summary.loads[0].segments[0].rate_per_s == pytest.approx(20, rel=0.2)
-    assert summary.loads[0].phases[0].rate_per_s < 0.2
-    assert summary.phases[0].spans_s == ((10, 30),)
+    assert summary.loads[0].segments[1].rate_per_s < 0.2
+    assert summary.timeline.cuts_s[:3] == [0, 10, 30]
 
 
 @pytest.mark.slow
@@ -109,7 +109,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
 @pytest.mark.parametrize(
     ("settings", "module", "function", "distort", "cause"),
     [
-        ((_SMALL, _PAUSE), answer, "measure_phases", lambda phases: phases[-1:] * len(phases), "hides an outage"),
+        ((_SMALL, _PAUSE), loads, "measure", lambda groups: groups[-1:] * len(groups), "hides an outage"),
         (
             (_SMALL, _PAUSE, _IMPATIENT),
             latency_samples,

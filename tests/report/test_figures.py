@@ -32,9 +32,9 @@ def rows(drawing: Drawing) -> list[dict[str, str]]:
 
 #: Those about the loads of the base services, and about jobs, have scenarios of their own.
 OF_OTHERS = (
-    "coordination", "attempts", "resources", "job-queue", "completion", "job-gantt", "job-dag", "quota", "decisions",
-    "service", "tables", "objects", "instances", "migrations", "databases", "queries", "pages", "alarms", "detection",
-    "rollout", "layers", "plugin-metrics",
+    "attempts", "resources", "job-queue", "completion", "job-gantt", "job-dag", "job-transfers", "quota", "decisions",
+    "service", "objects", "instances", "migrations", "databases", "queries", "pages", "alarms", "detection",
+    "rollout", "plugin-metrics", "cdf",
 )  # fmt: skip
 OF_PANGU = [name for name in FIGURES if name not in OF_OTHERS]
 
@@ -77,22 +77,22 @@ def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
 
 
 def test_the_csv_holds_what_the_figure_shows(drawings: dict[str, Drawing]) -> None:
-    drawing = drawings["repair"]
+    drawing = drawings["recovery"]
     shown = [(row["x"], row["y"]) for row in rows(drawing) if row["series"] == "repair"]
-    line = drawing.figure.axes[0].lines[0]
+    (line,) = (line for axes in drawing.axes for line in axes.lines if line.get_label() == "repair")
     assert [float(x) / 60 for x, _ in shown] == pytest.approx(list(line.get_xdata()))
     assert [float(y) / 1e6 for _, y in shown] == pytest.approx(list(line.get_ydata()))
 
 
 def test_the_csv_is_in_base_units(drawings: dict[str, Drawing]) -> None:
-    units = {(row["x_unit"], row["y_unit"]) for row in rows(drawings["throughput"]) if row["panel"] == "throughput"}
+    units = {(row["x_unit"], row["y_unit"]) for row in rows(drawings["throughput"]) if row["panel"] == "serve"}
     assert units == {("s", "B/s")}
 
 
-def test_fault_windows_and_phases_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
+def test_triggers_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
     for name in ("recovery", "throughput", "latency", "redundancy", "repair", "traffic"):
         marks = [row["series"] for row in rows(drawings[name]) if row["panel"] == "marks"]
-        assert marks == ["warm-up (not measured)", "rack-power-loss r3", "fault", "detected", "repairing", "restored"]
+        assert [mark for mark in marks if mark != "cut"] == ["warm-up (not measured)", "#1 rack-power-loss"]
 
 
 def test_axes_have_units(drawings: dict[str, Drawing]) -> None:
@@ -140,16 +140,17 @@ def test_a_page_wide_figure(one_run: Path) -> None:
 
 def test_the_baseline_can_be_left_out(one_run: Path) -> None:
     with_baseline, without = (Plots(one_run).draw("throughput", baseline=baseline).csv() for baseline in (True, False))
-    assert "read, no fault" in with_baseline
+    assert "serve,no fault" in with_baseline
     assert "no fault" not in without
 
 
 @pytest.mark.slow
 def test_runs_become_bands(five_runs: Path) -> None:
     drawing = Plots(five_runs).throughput()
-    banded = [row for row in rows(drawing) if row["series"] == "write"]
+    banded = [row for row in rows(drawing) if row["panel"] == "ingest"]
+    assert banded
     assert all(float(row["low"]) <= float(row["y"]) <= float(row["high"]) for row in banded)
-    assert "median of 5 runs" in drawing.caption
+    assert "Means of 5 runs" in drawing.caption
 
 
 def test_a_figure_without_data_says_why(quiet_run: Path) -> None:
@@ -182,7 +183,7 @@ def test_an_operation_that_lasts_a_thousand_times_longer_is_inside_the_plot(tmp_
     drawing = Plots(folder).draw("latency")
     assert_nothing_sticks_out(drawing)
     (mark,) = [row for row in rows(drawing) if row["series"] == "not ended"]
-    (axes,) = [axes for axes in drawing.figure.axes if axes.get_ylabel() == "read latency\n(s)"]
+    (axes,) = [axes for axes in drawing.figure.axes if axes.get_ylabel() == "latency of serve\n(s)"]
     assert axes.get_ylim()[0] < float(mark["y"]) == 1000 < axes.get_ylim()[1]
 
 
@@ -200,21 +201,6 @@ def test_many_kinds_of_faults_take_few_rows_and_no_name_is_cut(tmp_path: Path) -
     assert "network-partition (3 times)" in named
     assert named[-1] == "8 more kinds (8 times)"
     assert sum(name.startswith("a-very-special-fault-") for name in named) == 4
-
-
-def test_what_nobody_had_answered_is_drawn_open_to_the_end(tmp_path: Path) -> None:
-    folder = write_results(tmp_path / "stuck", baseline=False, eventful=False)
-    run = folder / "runs" / "base" / "run=0000"
-    count = 300
-    ended_s = np.linspace(1.0, 1200.0, count)
-    answered = {"owner": "w-0", "op": "put", "start_s": ended_s - 0.01, "error": ""}
-    still = {"ends_as": "nuwa.operation", "what": "put", "load": "w", "start_s": 1200.0, "count": 1}
-    write_facts(run, "nuwa.operation", {"time_s": ended_s, **answered}, count)
-    write_facts(run, "run.unfinished", {"time_s": DURATION_S, **still})
-    write_facts(run, "nuwa.account", {"time_s": DURATION_S, "load": "w"})
-    drawing = Plots(folder).draw("coordination")
-    (mark,) = [row for row in rows(drawing) if row["series"] == "writes without an answer"]
-    assert (float(mark["x"]), float(mark["y"])) == (DURATION_S, DURATION_S - 1200)
 
 
 def test_power_is_the_growth_of_energy(drawings: dict[str, Drawing]) -> None:

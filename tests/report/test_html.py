@@ -155,5 +155,6 @@ def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(
     *figures, html = report(write_results(tmp_path))
     shown = re.findall(r'<figure id="figure-([\w-]+)"', html.read_text(encoding="utf-8"))
     assert len(shown) > 3
-    assert {path.stem for path in figures if path.suffix == ".svg"} == set(shown)
+    # The page leaves out the figures that are panels of the recovery figure.
+    assert {path.stem for path in figures if path.suffix == ".svg"} - set(shown) == {"throughput", "redundancy"}
     assert {path.stem for path in figures if path.suffix == ".png"} == set(shown[:3])

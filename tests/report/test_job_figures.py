@@ -102,7 +102,7 @@ def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Draw
     shown = drawings["resources"].axes[0]
     highest = 100 * max(value for _, value in rows(drawings["resources"], "cpu")["requested"])
     assert 150 < highest < shown.get_ylim()[1]
-    assert not shown.texts
+    assert [text.get_text() for text in shown.texts] == ["#1"]
     folder = write_job_results(tmp_path / "jobs", tasks=4)
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.usage.parquet"
     usage = read_columns(path)
@@ -116,46 +116,23 @@ def test_faults_are_shaded_in_every_figure_over_time(drawings: dict[str, Drawing
     """The lost machine is marked, also in the part of the run that the Gantt chart shows."""
     for name in ("resources", "job-queue", "job-gantt", "quota", "decisions", "service"):
         marks = rows(drawings[name], "marks")
-        assert marks["machine-crash r1/m1"][0][0] == FAULT_S, name
-    assert "detected" in rows(drawings["quota"], "marks")
+        assert marks["#1 machine-crash"][0][0] == FAULT_S, name
 
 
-def test_requests_to_a_service_and_its_partitions_are_what_the_facts_say(drawings: dict[str, Drawing]) -> None:
-    """Every request is counted once; a partition that was placed has not moved."""
-    rates = rows(drawings["service"], "rate")
-    window_s = rates["answered"][1][0] - rates["answered"][0][0]
-    counted = {name: sum(rate for _, rate in series[:-1]) * window_s for name, series in rates.items()}
-    assert counted["failed"] == pytest.approx(200, abs=40)
-    assert counted["answered"] + counted["failed"] == pytest.approx(1200)
+def test_the_partitions_of_a_service_are_what_the_facts_say(drawings: dict[str, Drawing]) -> None:
+    """A partition that was placed has not moved."""
     partitions = rows(drawings["service"], "partitions")
     assert partitions["served"][-1][1] == 2
     assert min(count for at_s, count in partitions["served"] if FAULT_S <= at_s < FAULT_S + 21) == 1
     assert partitions["moves so far"][-1] == (DURATION_S, 1)
     assert "splits so far" not in partitions
-    medians = [took_s for _, took_s in rows(drawings["service"], "request")["p50"] if took_s == took_s]
-    # After the fault a third fails, so the median of all requests is the 75th percentile of the others.
-    assert medians == pytest.approx([0.01 * np.log(2), 0.01 * np.log(4)], rel=0.2)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", ["tables", "objects"])
-def test_operations_of_clients_are_what_the_facts_say(evidence: RunData, name: str) -> None:
-    """Every operation is counted once, by its kind or as an error."""
-    drawing = FIGURES[name](evidence, COLUMN_IN, True)
+def test_the_space_of_objects_is_what_the_facts_say(evidence: RunData) -> None:
+    drawing = FIGURES["objects"](evidence, COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
-    rates = rows(drawing, "rate")
-    window_s = rates["get"][1][0] - rates["get"][0][0]
-    counted = {kind: sum(rate for _, rate in series[:-1]) * window_s for kind, series in rates.items()}
-    assert sum(counted.values()) == pytest.approx(12_000)
-    assert counted["get"] == pytest.approx(3 * counted["put"], rel=0.05)
-    assert counted["with an error"] == pytest.approx(12_000 * 20 / (DURATION_S - 20), rel=0.2)
-    medians = [took_s for _, took_s in rows(drawing, "get")["p50"] if took_s == took_s]
-    # Most operations of one window have failed.
-    assert max(medians) == pytest.approx(10)
-    assert np.median(medians) == pytest.approx(0.002 * np.log(2), rel=0.1)
-    if name == "objects":
-        space = rows(drawing, "space")
-        assert space["stored"][-1][1] == 2 * space["of live objects"][-1][1]
+    space = rows(drawing, "space")
+    assert space["stored"][-1][1] == 2 * space["of live objects"][-1][1]
 
 
 def test_a_queue_without_any_job_is_no_figure(tmp_path: Path) -> None:
@@ -165,18 +142,6 @@ def test_a_queue_without_any_job_is_no_figure(tmp_path: Path) -> None:
     queue = read_columns(path)
     write_columns(path, {name: values if name == "time_s" else np.zeros_like(values) for name, values in queue.items()})
     assert isinstance(FIGURES["job-queue"](RunData(folder), COLUMN_IN, True), Omitted)
-
-
-def test_a_service_that_answers_nobody_is_shown(tmp_path: Path) -> None:
-    """That is when one looks: every percentile is a lower bound, and all that failed is there."""
-    folder = write_job_results(tmp_path / "dead", tasks=4)
-    path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.service_request.parquet"
-    requests = read_columns(path)
-    write_columns(path, {**requests, "ok": np.zeros(len(requests["ok"]), dtype=bool)})
-    drawn = FIGURES["service"](RunData(folder), COLUMN_IN, True)
-    assert isinstance(drawn, Drawing)
-    assert sum(rate for _, rate in rows(drawn, "rate")["failed"]) > 0
-    assert len(rows(drawn, "request")["failed: lower bound"]) == 2
 
 
 def test_the_gantt_chart_marks_what_went_wrong(evidence: RunData, drawings: dict[str, Drawing]) -> None:

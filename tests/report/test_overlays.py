@@ -18,7 +18,7 @@ from feitian_sim.kernel.metric import AtLeast, Durations
 from feitian_sim.report import overlays
 from feitian_sim.report.comparison import Compared, trade_offs
 from feitian_sim.report.run_curves import Quantiles
-from feitian_sim.report.series import Series
+from feitian_sim.report.series import Series, average_steps, average_windows
 from feitian_sim.report.style import VARIANTS, WINDOW_FILLS
 
 RESPONSE = "workloads.request_response_s"
@@ -70,7 +70,7 @@ def test_labels_have_names_and_units(swept):
         "40/s",
     ]
     assert (axes.get_ylabel(), drawing.get_figwidth()) == ("throughput of users (1/s)", 3.3)
-    assert ("marks", "machine-crash", 10, "s", None, "s", 10, 15) in drawing.rows
+    assert ("marks", "#1 machine-crash", 10, "s", None, "s", 10, 15) in drawing.rows
     (axes,) = swept.plot("sweep").axes
     assert axes.get_xlabel() == "arrival rate (1/s)"
 
@@ -96,7 +96,7 @@ def test_the_callers_figure_is_saved_with_the_chosen_data(swept, tmp_path: Path)
     ("name", "options", "message"),
     [
         ("completion", {}, "no job was submitted"),
-        ("latency", {}, "figures: scaling, sweep"),
+        ("pie", {}, "figures: scaling, sweep"),
         ("throughput", {"panels": "others"}, r"\(panels: users\)"),
         ("throughput", {"variants": ["1/s"]}, r"\(variants: 600/m; 40/s\)"),
         ("throughput", {"ax": Figure().subplots(2)}, "one for each panel"),
@@ -115,7 +115,7 @@ def test_the_report_has_the_figures_and_the_reasons(swept):
     invoke(["report", "--format", "pdf", "--width", "3", str(swept.directory)])
     page = (swept.directory / "report.html").read_text()
     names = re.findall(r'<figure id="figure-([\w-]+)"', page)
-    assert names == ["sweep", "latency-throughput", "throughput", "latency-cdf", "latency-tail"]
+    assert names == ["sweep", "latency-throughput", "throughput", "latency", "latency-cdf", "latency-tail"]
     assert "recovery (no chunk was under-replicated in any sample)" in page
     for name in names:
         assert b"/MediaBox [ 0 0 216 " in (swept.directory / "figures" / f"{name}.pdf").read_bytes()
@@ -130,9 +130,16 @@ def test_a_sweep_of_words_draws_points(tmp_path: Path):
 
 
 def test_a_band_is_students_interval():
-    series = overlays.average_steps([Series(np.array([0.0, 1.0]), np.full(2, value)) for value in (9.0, 10.0, 11.0)])
+    series = average_steps([Series(np.array([0.0, 1.0]), np.full(2, value)) for value in (9.0, 10.0, 11.0)])
     # t(0.975, 2) = 4.303, and the standard error is 1 / sqrt(3).
     assert [series.low[0], series.y[0], series.high[0]] == pytest.approx([7.516, 10, 12.484], abs=1e-3)
+
+
+def test_a_mean_of_percentiles_leaves_out_the_runs_that_were_idle():
+    x = np.array([1.0, 3.0])
+    series = average_windows([Series(x, np.array(y)) for y in ([9.0, np.nan], [10.0, 4.0], [11.0, 6.0])])
+    # t(0.975, 1) = 12.706, and the standard error is 1.
+    assert [*series.y, *series.high] == pytest.approx([10, 5, 12.484, 17.706], abs=1e-3)
 
 
 def test_a_cdf_ends_below_the_failed_share():

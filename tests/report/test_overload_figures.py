@@ -53,15 +53,15 @@ def test_the_summary_explains_lower_bounds(folder: Path) -> None:
     assert "never answered" in table.legend
 
 
-def test_internal_traffic_is_labelled_and_its_failures_are_not_those_of_users(folder: Path) -> None:
-    for name in ("throughput", "latency"):
-        assert all("internal Pangu" in axes.get_ylabel() for axes in Plots(folder).draw(name).axes if axes.get_ylabel())
-    assert curve(folder, "throughput", "failed operations") == []
+def test_the_figures_show_the_load_and_not_the_internal_traffic(folder: Path) -> None:
+    for name in ("throughput", "latency", "latency-cdf"):
+        assert {row[0] for row in Plots(folder).draw(name).rows} - {"marks"} == {RunData(folder).answer.loads[0].name}
 
 
-def test_the_peak_of_errors_is_within_the_axis(folder: Path) -> None:
-    (axes,) = (axes for axes in Plots(folder).draw("tables").axes if axes.get_ylabel().startswith("operations"))
-    assert 100 < max(curve(folder, "tables", "with an error")) < axes.get_ylim()[1]
+def test_the_percentiles_of_failed_requests_are_bounds(folder: Path) -> None:
+    bounds_s = [row[2] for row in Plots(folder).draw("latency").rows if row[1] == "bound of p50"]
+    assert {32.5, 37.5} <= set(bounds_s)
+    assert max(bounds_s) < 45
 
 
 def test_goodput_falls_while_attempts_continue(folder: Path) -> None:

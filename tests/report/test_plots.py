@@ -43,8 +43,8 @@ def test_every_figure_has_its_method() -> None:
 def test_a_run_takes_a_name_axes_panels_and_a_bin_width(one_run: Path) -> None:
     plot = Plots(one_run)
     axes = Figure().add_subplot()
-    drawing = plot("recovery", ax=axes, panels="throughput", bin_s=30)
-    assert {row[0] for row in drawing.rows} == {"throughput", "marks"}
+    drawing = plot("recovery", ax=axes, panels="serve", bin_s=30)
+    assert {row[0] for row in drawing.rows} == {"serve", "marks"}
     assert [row[2] for row in drawing.rows[:3]] == [0, 30, 60]
     assert axes.lines
     with pytest.raises(ScenarioError, match="has no panel 'pie'"):

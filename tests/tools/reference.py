@@ -42,19 +42,19 @@ PLACEMENT_PAGE = SCENARIOS.parent / "docs" / "tutorials" / "full-size-comparison
 VALIDATION_TABLE = validations.TABLE
 #: The results that the README and the documentation show, and the figure of each.
 SHOWCASE = {
-    "tour": "layers",
+    "tour": "recovery",
     "quickstart": "recovery",
     "pangu/placement": "pareto",
     "pangu/coding": "pareto",
     "pangu/rack-power-loss": "recovery",
     "pangu/scale-out": "scaling",
-    "pangu/online-beside-repair": "latency-curves",
-    "nuwa/leader-failover": "coordination",
+    "pangu/online-beside-repair": "latency",
+    "nuwa/leader-failover": "recovery",
     "fuxi/wordcount": "job-gantt",
-    "services/ace-shop": "pages",
-    "services/rds-failover": "databases",
+    "services/ace-shop": "latency",
+    "services/rds-failover": "recovery",
     "dayu/bad-version": "sweep",
-    "platform/rack-loss-end-to-end": "layers",
+    "platform/rack-loss-end-to-end": "recovery",
     "platform/placement-under-jobs": "recovery",
 }
 _COLUMNS = (

@@ -14,7 +14,8 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.experiments.answer.phases import fault_windows
+from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
+from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds
@@ -22,7 +23,7 @@ from feitian_sim.report.console.fact_tables import packed_facts, rows_between, t
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of
 from feitian_sim.report.machine_views import STATES, View, views_of
-from feitian_sim.report.run_data import RunData
+from feitian_sim.report.run_data import RunData, read_timeline
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
 
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
@@ -111,6 +112,7 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
 def _about(run: StoredRun) -> dict[str, Any]:
     data = RunData(run.results.directory)
     faults = fault_windows(run.tables, run.duration_s)
+    cuts_s = read_timeline(run.tables).cuts_s
     is_alone = len(run.results.digests) == 1
     reason = ["feitian", "why", _from_here(run.results.directory), *(["--run", str(run.number)] if run.number else [])]
     return {
@@ -127,6 +129,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
         "faults": [[fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s)] for fault in faults],
+        "cuts": [_instant(time_s) for time_s in cuts_s[1:]] if len(cuts_s) <= MAX_SEGMENTS else [],
         "alarms": _alarms(run),
         "plots": [_plot(curves) for curves in curves_of(run)],
     }

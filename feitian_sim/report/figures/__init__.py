@@ -12,13 +12,13 @@ from types import MappingProxyType
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.kernel.shortfall import find_shortfall, format_remedy, read_shortfalls
+from feitian_sim.report import overlays, shown_distributions
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import ace as pages
 from feitian_sim.report.figures import (
     alarms,
     attempts,
     completion,
-    coordination,
     dag,
     decisions,
     detection,
@@ -27,10 +27,7 @@ from feitian_sim.report.figures import (
     gantt,
     goodput,
     job_queue,
-    latency,
-    layers,
     machine_use,
-    plugin_metrics,
     power,
     quota,
     recovery,
@@ -39,7 +36,6 @@ from feitian_sim.report.figures import (
     resources,
     rollout,
     service,
-    throughput,
     traffic,
     waiting,
 )
@@ -47,8 +43,8 @@ from feitian_sim.report.figures import ecs_hosts as instances
 from feitian_sim.report.figures import ecs_migrations as migrations
 from feitian_sim.report.figures import odps as queries
 from feitian_sim.report.figures import oss as objects
-from feitian_sim.report.figures import ots as tables
 from feitian_sim.report.figures import rds as databases
+from feitian_sim.report.figures.loads import adapt_to_run
 from feitian_sim.report.run_data import RunData
 
 Figure = Callable[[RunData, float, bool], Drawing | Omitted]
@@ -70,9 +66,10 @@ def _showing(draw: Figure, *names: str) -> Figure:
 
 FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
     {
-        "recovery": _showing(recovery.draw, *REPAIR_TIMES, *THROUGHPUTS),
-        "throughput": _showing(throughput.draw, *THROUGHPUTS),
-        "latency": _showing(latency.draw, *LATENCIES),
+        "recovery": recovery.draw,
+        "throughput": _showing(adapt_to_run(overlays.draw_throughput), *THROUGHPUTS),
+        "latency": _showing(adapt_to_run(overlays.draw_latency), *LATENCIES),
+        "latency-cdf": _showing(adapt_to_run(overlays.draw_latency_cdf), *LATENCIES),
         "redundancy": _showing(redundancy.draw, *REPAIR_TIMES),
         "repair": _showing(repair.draw, *COPY_TIMES),
         "traffic": _showing(traffic.draw, *COPY_TIMES, *THROUGHPUTS),
@@ -84,25 +81,24 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
         "rollout": rollout.draw,
         "alarms": alarms.draw,
         "detection": detection.draw,
-        "coordination": coordination.draw,
         "attempts": attempts.draw,
         "resources": resources.draw,
         "job-queue": job_queue.draw,
         "completion": completion.draw,
         "job-gantt": gantt.draw,
+        "job-transfers": adapt_to_run(overlays.draw_job_transfers),
         "job-dag": dag.draw,
         "quota": quota.draw,
         "decisions": decisions.draw,
         "service": service.draw,
-        "tables": tables.draw,
         "objects": objects.draw,
         "instances": instances.draw,
         "migrations": migrations.draw,
         "databases": databases.draw,
         "queries": queries.draw,
-        "layers": _showing(layers.draw, *COPY_TIMES, *THROUGHPUTS, *LATENCIES),
         "pages": pages.draw,
-        "plugin-metrics": plugin_metrics.draw,
+        "plugin-metrics": adapt_to_run(overlays.draw_plugin_metrics),
+        "cdf": adapt_to_run(shown_distributions.draw),
         "goodput": _showing(goodput.draw, *THROUGHPUTS),
     }
 )
@@ -110,19 +106,28 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
 #: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
 SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
     {
-        "faults": ("layers",),
+        "loads": ("recovery", "throughput", "latency", "latency-cdf"),
+        "show": ("cdf",),
         "plugin": ("plugin-metrics",),
         "dayu": ("rollout",),
         "ace": ("pages",),
         "rds": ("databases",),
         "oss": ("objects",),
-        "ots": ("tables",),
         "ecs": ("instances", "migrations"),
         "odps": ("queries",),
-        "pangu": ("recovery", "latency", "throughput", "redundancy", "repair", "disk-use"),
-        "fuxi": ("completion", "job-gantt", "service", "resources", "quota", "job-queue", "job-dag", "decisions"),
+        "pangu": ("redundancy", "repair", "disk-use"),
+        "fuxi": (
+            "completion",
+            "job-gantt",
+            "job-transfers",
+            "service",
+            "resources",
+            "quota",
+            "job-queue",
+            "job-dag",
+            "decisions",
+        ),
         "shennong": ("alarms", "detection"),
-        "nuwa": ("coordination",),
         "zhongkui": ("attempts",),
         "workloads": ("goodput", "waiting", "flows"),
         "hardware": ("traffic", "machine-use", "power"),

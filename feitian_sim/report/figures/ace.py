@@ -1,4 +1,4 @@
-"""Figure ``pages``: page rate, latency and serving instances of web applications, over time."""
+"""Figure ``pages``: the instances of web applications over time."""
 
 from __future__ import annotations
 
@@ -9,13 +9,8 @@ from types import MappingProxyType
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.latency import Percentiles, percentile_windows
-from feitian_sim.report.figures.service_operations import rates_panel
-from feitian_sim.report.figures.throughput import format_runs
-from feitian_sim.report.latency_samples import FAILURES_NOTE, latencies
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, held_over_runs
 from feitian_sim.report.style import (
@@ -32,9 +27,9 @@ from feitian_sim.report.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
-_PAGE, _SAMPLED = "ace.page", "ace.sampled"
+_SAMPLED = "ace.sampled"
 #: Lines of healthy instances, one for each version, and of those in other states, all versions together.
 _VERSIONS = (BLUE, GREEN, PURPLE, ORANGE)
 _STATES: Mapping[str, SeriesStyle] = MappingProxyType(
@@ -47,19 +42,15 @@ _STATES: Mapping[str, SeriesStyle] = MappingProxyType(
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw page and error rates, page latency percentiles, and instance counts by version and state."""
-    if not any(run.count(_PAGE) for run in data.runs):
-        return Omitted("no user has requested a page: there is no ace.page")
-    windows = percentile_windows(data, min(run.count(_PAGE) for run in data.runs))
-    percentiles = Percentiles(data, latencies(_PAGE), windows)
-    builder = FigureBuilder([1.3, *[1.5] * bool(percentiles.curves), 1.3], width_in)
+    """Draw the instances of web applications over time."""
+    if not any(run.count(_SAMPLED) for run in data.runs):
+        return Omitted("there is no web application: there is no ace.sampled")
+    builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        rates_panel(builder, data, _PAGE, maximum=5)
-        if percentiles.curves:
-            percentiles.draw(builder, "page", with_baseline)
         _instances_panel(builder, data)
     draw_timeline(builder, data)
-    return builder.finish("pages", "Pages of web applications", _caption(data, float(windows[1])))
+    caption = "Instances of each version that routers find healthy, and those that start, are unhealthy, or leave."
+    return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
 
 
 def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
@@ -97,11 +88,3 @@ def _instances(run: Tables, chosen: Mapping[str, str], state: str) -> tuple[Floa
     sampled_s = np.unique(run.column(_SAMPLED, "time_s"))
     places = np.searchsorted(sampled_s, found["time_s"])
     return sampled_s, np.bincount(places, weights=found[state], minlength=len(sampled_s)).astype(np.float64)
-
-
-def _caption(data: RunData, window_s: float) -> str:
-    return (
-        "Pages that users got, by name, and requests that ended with an error; percentiles of the time from a request to "
-        f"its page, in each window of {format_seconds(window_s)}; instances of each version that routers find healthy, "
-        "and those of all versions that start, are unhealthy, or leave." + FAILURES_NOTE + format_runs(data)
-    )

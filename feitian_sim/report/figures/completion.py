@@ -27,6 +27,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not len(times_s):
         more = f"; {len(lasted_s):,} had not ended when the run did" if len(lasted_s) else ""
         return Omitted(f"no job finished: there is no fuxi.app_ended of a job{more}")
+    if len(times_s) + len(lasted_s) <= len(data.runs):
+        return Omitted("a single job has no distribution")
     scale = run_time(float(np.percentile(times_s, 90)))
     builder = FigureBuilder([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
     with paper_style():

@@ -8,12 +8,10 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import step_series
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, edges, over_runs, window_of
+from feitian_sim.report.series import Floats, edges, over_runs, step_series, window_of
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _DECISIONS = "fuxi.decisions"
 # With points, because there is no line between windows without any decision.

@@ -10,10 +10,9 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import step_series, window_edges
-from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.figures.operations import window_edges
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, counts, held_over_runs, peaks
+from feitian_sim.report.series import Floats, counts, held_over_runs, peaks, step_series
 from feitian_sim.report.style import (
     BASELINE_GREY,
     BLUE,
@@ -26,7 +25,7 @@ from feitian_sim.report.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _SAMPLED = "ecs.sampled"
 _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")

@@ -12,10 +12,10 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, amount, run_time
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.completion import shares
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
 from feitian_sim.report.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
+from feitian_sim.report.timeline import format_runs
 
 _MIGRATED, _ROUND = "ecs.migrated", "ecs.migration_round"
 #: Migrations whose rounds are shown.

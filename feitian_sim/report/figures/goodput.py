@@ -12,12 +12,10 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.report.axis_units import Scale, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import step_series
-from feitian_sim.report.figures.throughput import format_binned, format_runs
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, add_sampling_error, counts, edges
+from feitian_sim.report.series import Floats, add_sampling_error, counts, edges, step_series
 from feitian_sim.report.style import BLUE, CYCLE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 #: The facts that end the requests of each service, from the top layer down.
 _REQUESTS = {
@@ -63,7 +61,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         f"{format_seconds(float(windows[1]))}. Attempts are those of all clients of the service, retries included, and "
         "shed calls those that its servers rejected; both are averages between two samples (sample_every)."
     )
-    return builder.finish("goodput", "Goodput and attempts", caption + format_binned(data) + format_runs(data))
+    return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
 
 
 def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:

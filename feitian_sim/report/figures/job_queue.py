@@ -5,10 +5,9 @@ from __future__ import annotations
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, short_count
 from feitian_sim.report.figures.operations import sampled
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _QUEUE = "fuxi.queue"
 _STYLES = {"running": SeriesStyle(BLUE, SOLID), "waiting": SeriesStyle(VERMILLION, DASHED)}

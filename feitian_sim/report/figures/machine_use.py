@@ -10,11 +10,10 @@ import numpy as np
 from feitian_sim.kernel.metric import Column, Tables
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, held, over_runs
 from feitian_sim.report.style import CYCLE, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _PERCENT = Scale(0.01, "%")
 #: Panels: the sample columns that are summed, and the machine's capacity column that they are divided by.

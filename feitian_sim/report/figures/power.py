@@ -5,12 +5,11 @@ from __future__ import annotations
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.figures.traffic import growth, sampled_window_s
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series, edges
 from feitian_sim.report.style import BLUE, DASH_DOT, DASHED, GREEN, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _ENERGY = "hardware.energy"
 _STYLES = {

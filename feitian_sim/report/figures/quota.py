@@ -8,11 +8,10 @@ from matplotlib.lines import Line2D
 from feitian_sim.kernel.metric import rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series, held_over_runs
 from feitian_sim.report.style import CYCLE, MARK_GREY, SeriesStyle, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _QUOTA = "fuxi.quota"
 #: Maximum number of groups shown: those with the largest shares.

@@ -6,10 +6,10 @@ import numpy as np
 
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.figures.loads import RunVariants
 from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Series, held_over_runs
+from feitian_sim.report.series import Series, held, mean_over_runs
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, ORANGE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -27,7 +27,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         redundancy_panel(builder, data)
     draw_timeline(builder, data)
     title = "Stripes by missing pieces" if _is_coded(data) else "Chunks by missing replicas"
-    return builder.finish("redundancy", title, caption(data))
+    return builder.finish("redundancy", title, caption(data) + RunVariants(data, False).describe_runs())
 
 
 def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
@@ -56,11 +56,11 @@ def caption(data: RunData) -> str:
     if _is_coded(data):
         return (
             "Stripes that miss that many of their pieces on disks that work and can be reached, sampled through the run. "
-            "A chunk that is still replicated counts as a stripe of its replicas." + format_runs(data)
+            "A chunk that is still replicated counts as a stripe of its replicas."
         )
     return (
         "Chunks that miss that many of their replicas on disks that work and can be reached, sampled through the "
-        "run. A chunk that misses all of them cannot be read while it does." + format_runs(data)
+        "run. A chunk that misses all of them cannot be read while it does."
     )
 
 
@@ -72,7 +72,9 @@ def _is_coded(data: RunData) -> bool:
 
 def _chunks(data: RunData, level: int) -> Series:
     runs = [trace_redundancy(run) for run in data.runs]
-    return held_over_runs([(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s)))) for run in runs])
+    times_s = np.unique(np.concatenate([run.times_s for run in runs]))
+    chunks = [held(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s))), times_s) for run in runs]
+    return mean_over_runs(times_s, chunks)
 
 
 def _label(level: int, part: str) -> str:

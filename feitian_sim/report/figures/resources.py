@@ -7,7 +7,6 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.throughput import format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held_over_runs
 from feitian_sim.report.style import (
@@ -22,7 +21,7 @@ from feitian_sim.report.style import (
     SeriesStyle,
     paper_style,
 )
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _USAGE = "fuxi.usage"
 _PERCENT = Scale(0.01, "%")

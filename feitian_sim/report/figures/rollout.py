@@ -1,54 +1,28 @@
-"""Figure ``rollout``: the versions that each module's processes run over time, and the impact on users."""
+"""Figure ``rollout``: the versions that each module's processes run over time."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
 import numpy as np
 from matplotlib.patches import Patch
 
-from feitian_sim.experiments.answer.requests import classify_requests
 from feitian_sim.experiments.results.rollout_history import fact_rows
-from feitian_sim.kernel.columns import peek, select
-from feitian_sim.kernel.metric import Column, Tables
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.versions import version_numbers
-from feitian_sim.report.axis_units import Scale, round_window_s
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures import coordination
-from feitian_sim.report.figures.latency import latency_panel, slowest_curve
-from feitian_sim.report.figures.operations import step_series
-from feitian_sim.report.figures.throughput import format_runs
-from feitian_sim.report.latency_samples import FAILURES_NOTE, sample_latencies
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, edges, held
+from feitian_sim.report.series import Floats, Series, held
 from feitian_sim.report.style import BLACK, BLUE, CYCLE, GREEN, MARK_GREY, ORANGE, PURPLE, SKY, VERMILLION, paper_style
 from feitian_sim.report.timeline import draw_instants, draw_timeline, time_scale
 
-
-def _of_loads(run: Tables) -> Mapping[str, Column]:
-    """Return the file operations of workloads, excluding those of the platform's internal clients."""
-    columns = run.columns("pangu.operation")
-    return select(columns, peek(columns, "load") != "") if columns else {}
-
-
-#: The fact kind and the finished operations of users, by the kind of resource that they access.
-_USERS: Mapping[str, tuple[str, Callable[[Tables], Mapping[str, Column]]]] = MappingProxyType(
-    {
-        "files": ("pangu.operation", _of_loads),
-        "tables": ("ots.operation", lambda run: run.columns("ots.operation")),
-        "objects": ("oss.operation", lambda run: run.columns("oss.operation")),
-        "Nuwa": ("nuwa.operation", coordination.of_loads),
-    }
-)
 #: Colours of versions, the oldest first.
 _COLOURS = ("#C4C4C4", BLUE, ORANGE, GREEN, PURPLE, SKY, BLACK)
 #: Height of a module's row, inches, and how much of it is filled.
 _ROW_IN, _FILLED = 0.2, 0.8
-#: Number of windows for the panels of user impact.
-_WINDOWS = 60
 _COUNT = Scale(1.0, "")
 #: What may be decided at a gate, each with its marker.
 _GATES = MappingProxyType(
@@ -59,36 +33,28 @@ _Running = Mapping[str, tuple[Floats, Floats]]
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Each module's processes by version, users' maximum latency, offline machines, and failed operations."""
-    run, windows = data.runs[0], edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
+    """Each module's processes by version, and the offline machines."""
+    run = data.runs[0]
     if not run.count("dayu.rollout_started"):
         return Omitted("no version was rolled out: there is no dayu.rollout_started")
-    modules = _modules(run)
-    waits = {name: _waits(data, name, windows) for name in _USERS}
-    waits = {name: series for name, series in waits.items() if np.isfinite(series.y).any()}
-    few = {"machines\noffline": _offline(run), "failed\noperations": _failures(data, windows)}
-    few = {label: series for label, series in few.items() if series.largest}
-    builder = FigureBuilder([0.15 + _ROW_IN * max(3, len(modules)), *[1.5] * bool(waits), *[0.7] * len(few)], width_in)
+    modules, offline = _modules(run), _offline(run)
+    builder = FigureBuilder([0.5 + _ROW_IN * max(3, len(modules)), *[0.7] * bool(offline.largest)], width_in)
     with paper_style():
         _versions_panel(builder, data, modules)
-        if waits:
-            styles = {
-                name: (series, series_style) for (name, series), series_style in zip(waits.items(), CYCLE, strict=False)
-            }
-            latency_panel(builder, data, "largest", styles)
-        for label, series in few.items():
-            panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
-            panel.line(panel.name, series, CYCLE[0], steps=True)
-            panel.axes.set_ylim(0, 1.15 * series.largest)
+        if offline.largest:
+            panel = builder.panel("machines offline", time_scale(data), _COUNT, "machines\noffline")
+            panel.line(panel.name, offline, CYCLE[0], steps=True)
+            panel.axes.set_ylim(0, 1.15 * offline.largest)
     draw_timeline(builder, data)
     evaluated = fact_rows(run, "dayu.gate_evaluated")
     for verdict, (marker, colour) in _GATES.items():
         times_s = [gate["time_s"] for gate in evaluated if gate["verdict"] == verdict]
         draw_instants(builder, f"gate: {verdict}", times_s, marker, colour)
-    return builder.finish("rollout", "Versions and user impact", _caption(data, float(windows[1])))
-
-
-# Versions
+    caption = (
+        "The processes of each module in run 0 by the version that is installed, as shares of its row; above it the "
+        "gates, by what was decided. Offline machines did not answer, and rollouts skip them."
+    )
+    return builder.finish("rollout", "Versions", caption)
 
 
 def _modules(run: Tables) -> dict[str, _Running]:
@@ -150,29 +116,3 @@ def _offline(run: Tables) -> Series:
     changes = [(row["time_s"], 1) for row in fact_rows(run, "dayu.node_offline")]
     changes += [(row["time_s"], -1) for row in fact_rows(run, "dayu.node_back")]
     return Series(*_summed([(0.0, 0), *sorted(changes), (run.duration_s, 0)]))
-
-
-# Users
-
-
-def _waits(data: RunData, name: str, windows: Floats) -> Series:
-    fact, operations_of = _USERS[name]
-    return slowest_curve(data.runs, lambda run: sample_latencies(run, fact, operations_of(run)), windows)
-
-
-def _failed_s(fact: str, ended: Mapping[str, Column]) -> Floats:
-    return ended["time_s"][~classify_requests(fact, ended)[0]] if ended else np.zeros(0)
-
-
-def _failures(data: RunData, windows: Floats) -> Series:
-    failed = [[_failed_s(fact, operations_of(run)) for fact, operations_of in _USERS.values()] for run in data.runs]
-    return step_series(windows, [counts(np.concatenate(times_s), windows) for times_s in failed])
-
-
-def _caption(data: RunData, window_s: float) -> str:
-    return (
-        "The processes of each module by the version that is installed, as shares of its row; above it the gates, by "
-        "what was decided. Below, the largest latency of users' operations that ended in each window of "
-        f"{format_seconds(window_s)}, all tries included; machines that did not answer, which rollouts skip; "
-        "operations that failed permanently." + FAILURES_NOTE + format_runs(data)
-    )

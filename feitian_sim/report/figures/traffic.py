@@ -10,12 +10,11 @@ from feitian_sim.kernel.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import rate, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import byte_windows, step_series
-from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.figures.operations import byte_windows
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, held
+from feitian_sim.report.series import Floats, Series, held, step_series
 from feitian_sim.report.style import CYCLE, paper_style
-from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 #: From the machine outwards, then the disks; other classes follow by name.
 _ORDER = ("nic", "rack", "core", "zone", "disk-read", "disk-write")

@@ -31,7 +31,9 @@ def format_page(report: Report, gallery: Gallery) -> str:
     """Return the content of report.html, which starts with the answer and the main figure."""
     sections = report.select(Priority.APPENDIX)
     answer_texts = [section for section in report.select(Priority.ANSWER) if isinstance(section, Text)]
-    figures = [_describe_figure(drawing) for drawing in gallery.drawings]
+    from feitian_sim.report.gallery import list_distinct  # It imports matplotlib, which is slow.
+
+    figures = [_describe_figure(drawing) for drawing in list_distinct(gallery.drawings)]
     return fill_template(
         "page.html.j2",
         report=report,

@@ -155,7 +155,7 @@ def test_metrics_summary_and_figures_take_under_50_bytes_a_request(
     # These tables stand for ones that are too long to be held.
     monkeypatch.setattr(columns, "_MAX_HELD_ROWS", columns.BLOCK_ROWS)
     loaded = load_text(text)
-    name, windows = loaded.scenario.load[0].name, np.arange(101.0)
+    name = loaded.scenario.load[0].name
 
     def peak(count: int) -> int:
         end_s = np.linspace(1, 100, count)

@@ -9,22 +9,18 @@ import numpy as np
 import pytest
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.answer import Answer, LoadResult
-from feitian_sim.experiments.answer.load_phases import IncidentPhase, Stage
-from feitian_sim.experiments.answer.requests import WindowStats, window_stats
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
-from feitian_sim.experiments.answer.timeline import timeline
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.incident import Segment
 from feitian_sim.kernel.metric import STATISTICS, Durations, measure, upper_bound
 from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
-from feitian_sim.report.figures.latency import percentile_curves
-from feitian_sim.report.figures.operations import failures, throughput
-from feitian_sim.report.latency_samples import latencies
-from feitian_sim.report.run_loads import format_phases
+from feitian_sim.report.figure_builder import Layout
+from feitian_sim.report.run_curves import reduce_run
+from feitian_sim.runtime import segment_stats
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
@@ -88,26 +84,29 @@ def test_sparse_bins_are_divided_evenly_and_none_is_lost():
     assert np.histogram(rows["time_s"][:-1], edges)[0] == pytest.approx(np.full(10, 100), abs=2)
 
 
-def test_the_summary_and_the_timeline_weigh_bins():
-    fault = {"time_s": [40.0], "fault": ["0"], "kind": ["machine-crash"], "target": ["r0/m0"]}
-    tables = request_tables(faults__started=fault)
-    requests = requests_of(tables, "web", ["pangu.operation"], (), (40.0, 50.0))
-    before, during = window_stats(requests, 0.0, 40.0, ended_only=True), window_stats(requests, 40.0, 50.0)
+def _measure_around_fault(tables):
+    segments = [Segment(start_s=0.0, end_s=40.0), Segment(start_s=40.0, end_s=80.0), Segment(start_s=80.0, end_s=100.0)]
+    return segment_stats.measure(requests_of(tables, "web", ["pangu.operation"], ()), segments, [[0], [1]])
+
+
+def test_segments_weigh_bins():
+    before, during = _measure_around_fault(request_tables())
     assert (before.rate_per_s, before.errors, before.p50_s, before.p99_s) == pytest.approx((1000, 0, 0.01, 0.02))
-    # Of 10,000 requests, the slowest 100 failed after 2 s: p99 lies 1 % of the way from 0.5 s to them.
-    assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 100, 0.03, 0.515))
-    assert [(link.start_s, link.end_s, link.event) for link in timeline(tables, {"web": requests})[1:]] == [
-        (40, 80, "sees 400 requests fail"),
-        (40, 80, "sees 9,600 requests take over 40 ms"),
-    ]
+    # Of 40,000 requests, the slowest 400 failed after 2 s: p99 lies 1 % of the way from 0.5 s to them.
+    assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 400, 0.03, 0.515))
 
 
-def test_batches_of_dropped_arrivals_are_errors_of_the_interval_that_they_end():
-    reasons = ["10000 were in flight", "10000 were in flight", "there was no file yet"]
-    dropped = {"time_s": [40.0, 80.0, 80.0], "load": ["web"] * 3, "reason": reasons, "count": [7, 5_000, 3]}
-    requests = requests_of(request_tables(workloads__dropped_batch=dropped), "web", ["pangu.operation"], ())
-    assert window_stats(requests, 0.0, 40.0, ended_only=True).errors == 7
-    assert window_stats(requests, 40.0, 100.0).errors == 5_400
+def test_batches_of_dropped_arrivals_are_errors_of_their_own_interval():
+    dropped = {
+        "time_s": [80.0] * 3,
+        "from_s": [30.0, 40.0, 40.0],
+        "until_s": [39.0, 79.0, 79.0],
+        "load": ["web"] * 3,
+        "reason": ["10000 were in flight", "10000 were in flight", "there was no file yet"],
+        "count": [7, 5_000, 3],
+    }
+    before, during = _measure_around_fault(request_tables(workloads__dropped_batch=dropped))
+    assert (before.errors, during.errors) == (7, 5_400)
 
 
 def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
@@ -120,23 +119,16 @@ def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
 
 
 def test_figures_do_not_depend_on_how_their_windows_meet_the_intervals():
-    runs, windows = (request_tables(),), np.linspace(0, 100, 11)
-    curves = percentile_curves(runs, latencies("pangu.operation", op="read", ok=True), windows)
-    assert curves[50].y == pytest.approx([0.01] * 4 + [0.03] * 4 + [0.01] * 2)
-    assert curves[99].y == pytest.approx([0.02] * 4 + [0.5] * 4 + [0.01] * 2)
-    assert failures(runs, windows).y[:-1].tolist() == [0] * 4 + [100] * 4 + [0] * 2
-    assert throughput(runs, "read", windows).y[:-1] == pytest.approx([1e4] * 4 + [9900] * 4 + [1e4] * 2, rel=0.015)
+    with Layout(bin_s=10).activate():
+        curves = reduce_run(request_tables(), ["pangu.operation"])
+    assert curves.percentiles["web"][50].y == pytest.approx([0.01] * 4 + [0.03] * 4 + [0.01] * 2)
+    assert curves.byte_rates["web"].y[:-1] == pytest.approx([1e4] * 4 + [9900] * 4 + [1e4] * 2, rel=0.015)
 
 
 def test_a_percentile_needs_enough_simulated_requests_however_many_they_stand_for():
-    runs, windows = (request_tables([(0.0, 100.0, 0.01, 240, True, False)]),), np.array([0.0, 100.0])
-    assert list(percentile_curves(runs, latencies("pangu.operation"), windows)) == [50, 95]
-
-
-def test_errors_before_and_during_an_incident_both_keep_their_share():
-    before, during = (WindowStats(1.0, 100 - errors, errors, 0, None, None, None) for errors in (7, 12))
-    answer = Answer(phases=(IncidentPhase(Stage.FAULT, ((1.0, 2.0),)),))
-    assert format_phases(answer, LoadResult("web", before, during, phases=(during,))).errors == ["7 (7 %)", "12 (12 %)"]
+    with Layout(bin_s=100).activate():
+        curves = reduce_run(request_tables([(0.0, 100.0, 0.01, 240, True, False)]), ["pangu.operation"])
+    assert [series.measured_count for series in curves.percentiles["web"].values()] == [1, 0]
 
 
 def test_the_warm_up_is_detected_from_the_counts_of_bins():

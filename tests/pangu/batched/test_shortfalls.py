@@ -145,7 +145,8 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     assert "raise pangu.max_pieces" in found_text(data.expectations[0])
     figures = gallery(data)
     assert "withheld" in figures.omitted["redundancy"]
-    assert {row[:2] for row in figures.drawings[0].rows if row[0] in ("redundancy", "repair") or "Pangu" in row[1]} == set()
+    shown = {name for row in figures.drawings[0].rows for name in row[:2]}
+    assert shown & {"states", "redundancy", "repair", "Pangu: repair"} == {"states"}
 
 
 @pytest.mark.slow

@@ -82,7 +82,7 @@ def test_a_run_that_cannot_be_repeated_is_exported_only_without_calls(copy: Path
     assert invoke(["export", "perfetto", str(copy), "-q"]) == ExitCode.REJECTED
     assert "cannot be repeated" in capsys.readouterr().err
     assert not list(copy.glob("*.pftrace*"))
-    assert set(exported(copy, capsys, "--calls", "0")["slices"]) == {"fault", "request", "fact"}
+    assert set(exported(copy, capsys, "--calls", "0")["slices"]) == {"fault", "state", "request", "fact"}
 
 
 def test_without_the_package_the_extra_is_named(

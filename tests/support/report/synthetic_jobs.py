@@ -42,7 +42,7 @@ def write_job_results(folder: Path, tasks: int = 40) -> Path:
         **_faults(),
         **_jobs(chance, tasks),
         **_service(chance),
-        **_clients(chance),
+        **_objects(),
     }
     for kind, columns in tables.items():
         write_columns(run / "facts" / f"{kind}.parquet", columns)
@@ -74,23 +74,12 @@ def _service(chance: np.random.Generator) -> dict[str, dict[str, Column]]:
     }
 
 
-def _clients(chance: np.random.Generator) -> dict[str, dict[str, Column]]:
-    """Operations on tables and objects, three reads to a write; those that started within 20 s of the fault took 10 s."""
-    started_s = np.sort(chance.uniform(0, DURATION_S - 20, 12_000))
-    is_late = (started_s > FAULT_S) & (started_s < FAULT_S + 20)
-    ended_s = started_s + np.where(is_late, 10.0, chance.exponential(0.002, len(started_s)))
-    columns = {
-        "time_s": ended_s,
-        "start_s": started_s,
-        "load": texts(["users"] * len(started_s)),
-        "op": texts(["get", "get", "get", "put"] * 3000),
-        "error": np.where(is_late, "RequestTimeout", "").astype(object),
-        "size_bytes": np.full(len(started_s), 10_000),
-    }
+def _objects() -> dict[str, dict[str, Column]]:
+    """The space of an object store."""
     times_s = _samples()
     live_bytes = np.full(len(times_s), 10**9)
     space = {"time_s": times_s, "stored_bytes": 2 * live_bytes, "live_bytes": live_bytes}
-    return {"ots.operation": columns, "oss.operation": columns, "oss.space": space}
+    return {"oss.space": space}
 
 
 def _usage() -> dict[str, dict[str, Column]]:

@@ -41,15 +41,15 @@ _TOLERANCE = 0.15
 _PIECE_BYTES = 1280 << 10
 _EPSILON_S = 1e-6
 _PANGU = "pangu.operation"
-#: By figure: the fact that ends its requests, and errors that are certainly failures (None: all of them).
-_REQUESTS = {
-    "latency": (_PANGU, None),
-    "service": ("fuxi.service_request", None),
-    "tables": ("ots.operation", None),
-    "objects": ("oss.operation", (oss_errors.INTERNAL_ERROR, oss_errors.REQUEST_TIMEOUT, oss_errors.SERVICE_UNAVAILABLE)),
-    "databases": ("rds.transaction", rds_errors.RETRIABLE),
-    "pages": ("ace.page", None),
-}
+#: The facts that end requests, each with the errors that are certainly failures (None: all of them).
+_REQUESTS = (
+    (_PANGU, None),
+    ("fuxi.service_request", None),
+    ("ots.operation", None),
+    ("oss.operation", (oss_errors.INTERNAL_ERROR, oss_errors.REQUEST_TIMEOUT, oss_errors.SERVICE_UNAVAILABLE)),
+    ("rds.transaction", rds_errors.RETRIABLE),
+    ("ace.page", None),
+)
 _LATENCY_METRICS = {
     "ots.operation": "ots.latency_s",
     "oss.operation": "oss.latency_s",
@@ -95,19 +95,18 @@ def check_figures(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
         shown, counted = _Counter.integrate(series.x, [series.y]), _Counter.read(tables, link_class)
         yield from _compare("the traffic figure exceeds the counters", shown, [counted])
         yield from _compare("the traffic figure misses counted bytes", counted, [shown])
+    overlays = collect_overlays(result)
     if loaded.scenario.pangu is not None:
-        yield from _check_throughput(loaded, tables, lines_of("throughput"))
-        yield from _check_copies(loaded, result, lines_of("repair"))
-    for figure, (kind, failures) in _REQUESTS.items():
+        yield from _check_throughput(loaded, tables, overlays["throughput"])
+        yield from _check_copies(loaded, result, lines_of("recovery"))
+    for kind, failures in _REQUESTS:
         if not (requests := _read_requests(tables, kind)).empty:
-            yield from _check_request_rates(figure, requests, lines_of(figure))
-            yield from _check_latencies(figure, requests, failures, lines_of(figure), tables)
+            yield from _check_latencies(requests, failures, lines_of("latency"), tables)
             service = kind.partition(".")[0]
             goodput = {("rate", key[1]): line for key, line in lines_of("goodput").items() if key[0].lower() == service}
             yield from _check_request_rates("goodput", requests[requests["load"] != ""], goodput)
     yield from _check_summary(loaded, result)
-    overlays = collect_overlays(result)
-    yield from _check_load_overlays(result, overlays, lines_of("throughput"))
+    yield from _check_load_overlays(result, overlays)
     yield from _check_cluster_overlays(result, overlays)
 
 
@@ -174,22 +173,28 @@ def _count_edge_bytes(requests: pd.DataFrame | None, start_s: float, end_s: floa
     return total
 
 
-def _check_throughput(loaded: Loaded, tables: Tables, lines: Lines) -> Iterator[Finding]:
+def _check_throughput(loaded: Loaded, tables: Tables, panels: dict[str, tuple[Series, str]]) -> Iterator[Finding]:
     requests, nic = _read_requests(tables, _PANGU), _Counter.read(tables, "nic")
     # Behind a slow network, bytes arrive long after the disk has read them. NICs count both directions.
     delivered = _Counter(nic.times_s, nic.totals / 2)
-    for (panel, op), series in lines.items():
-        if panel != "throughput":
-            continue
-        shown = _Counter.integrate(series.x, [series.y])
-        own = requests if requests.empty else requests[requests["op"] == op]
+    # The operations of each load, of which one may not have ended.
+    ops: dict[str, set[str]] = {}
+    for frame in (requests, _read_frame(tables, "pangu.progress")):
+        for load, op in () if frame.empty else frame[["load", "op"]].drop_duplicates().itertuples(index=False):
+            ops.setdefault(load, set()).add(op)
+    moved = {load: series for load, (series, unit) in panels.items() if unit == "B/s"}
+    totals = {}
+    for op in sorted({"/".join(sorted(ops[load])) for load in moved}):
+        loads = [load for load in moved if "/".join(sorted(ops[load])) == op]
+        shown = totals[op] = _Counter.integrate(moved[loads[0]].x, [moved[load].y for load in loads])
+        own = requests if requests.empty else requests[requests["load"].isin(loads)]
         # Blocks may be served from memory or as zeros.
-        if not op.startswith("block"):
+        if op in ("read", "write", "append"):
             disks = _Counter.read(tables, "disk-read" if op == "read" else "disk-write")
             yield from _compare(f"the throughput figure shows {op}s that no disk served", shown, [disks, delivered], own)
         if not own.empty and (done := own["size_bytes"][own["ok"]].sum()) > 1.01 * shown.totals[-1] + 1:
             yield "the throughput figure misses finished operations", f"{op}: {shown.totals[-1]:.4g} B of {done:.4g} B"
-    scenario, reads = loaded.scenario, lines.get(("throughput", "read"))
+    scenario, reads = loaded.scenario, totals.get("read")
     if reads is not None and _has_plain_disks(loaded) and {load.kind for load in loads_of(scenario)} <= {"read", "write"}:
         # Copies, retries and reads whose client has given up use the disks too.
         ends_s = [*tables.column("faults.started", "time_s"), *tables.column("run.unfinished", "start_s")]
@@ -197,7 +202,7 @@ def _check_throughput(loaded: Loaded, tables: Tables, lines: Lines) -> Iterator[
         if not requests.empty:
             is_late = requests["latency_s"] > np.clip(5 * requests["size_bytes"] / requests["count"] / _PIECE_BYTES, 1, 5)
             ends_s += list((requests["from_s"] - requests["latency_s"])[~requests["ok"] | is_late])
-        shown, disks = _Counter.integrate(reads.x, [reads.y]), _Counter.read(tables, "disk-read")
+        shown, disks = reads, _Counter.read(tables, "disk-read")
         cause = "the throughput figure misses reads that the disks served"
         yield from _compare(cause, disks, [shown], requests, min(ends_s, default=np.inf))
 
@@ -255,19 +260,14 @@ def _check_request_rates(figure: str, requests: pd.DataFrame, lines: Lines) -> I
 
 
 def _check_latencies(
-    figure: str, requests: pd.DataFrame, failures: Sequence[str] | None, lines: Lines, tables: Tables
+    requests: pd.DataFrame, failures: Sequence[str] | None, lines: Lines, tables: Tables
 ) -> Iterator[Finding]:
     has_drops = tables.count("workloads.dropped") + tables.count("workloads.dropped_batch") > 0
     for (panel, label), series in lines.items():
-        # A commit is no request.
-        if label not in ("p50", "p95", "p99") or panel == "commit":
+        own = requests[requests["load"] == panel]
+        if own.empty or tables.count("workloads.request", load=panel):
             continue
-        own = requests if panel in ("page", "request", "transaction") else requests[requests["op"] == panel.split()[-1]]
         is_failure = ~own["ok"] if failures is None else own["error"].isin(failures)
-        if figure == "objects":
-            # The size of a failed read is unknown: it belongs to the panel if its load has requests there.
-            served = own["ok"] & ((own["size_bytes"] > 1 << 20) == panel.startswith("large"))
-            own = own[served | (~own["ok"] & own["load"].isin(own["load"][served]))]
         failed, share = is_failure[own.index].to_numpy(), int(label[1:]) / 100
         from_s, until_s, latency_s, count, ok = (
             own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
@@ -279,7 +279,7 @@ def _check_latencies(
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
             is_waiting = (ok | failed) & (until_s - latency_s < start_s) & (from_s >= start_s)
             if np.isnan(shown_s) and count[is_waiting].any():
-                yield f"the {figure} figure has a hole where requests wait", f"{panel} {label} from {start_s:g} s"
+                yield "the latency figure has a hole where requests wait", f"{panel} {label} from {start_s:g} s"
                 return
             if np.isnan(shown_s):
                 is_wrong = "simulated" not in own and count[inside & (ok | failed)].sum() > 2 + 1 / (1 - share)
@@ -294,7 +294,7 @@ def _check_latencies(
                 lost = count[inside & failed].sum()
                 problem = "leaves out failed requests" if lost else "shows a wrong percentile"
                 detail = f"{panel} {label} from {start_s:g} s is {shown_s:.4g} s; {lost} of {count[inside].sum()} failed"
-                yield f"the {figure} figure {problem}", detail
+                yield f"the latency figure {problem}", detail
                 return
 
 
@@ -304,16 +304,18 @@ def _check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     if len(set(starts_s)) != 1 or len(set(ends_s)) != 1 or len(starts_s) != len(ends_s) or loaded.scenario.operations:
         return
     start_s, end_s = starts_s[0], ends_s[0]
-    frames = [requests for kind, _ in _REQUESTS.values() if not (requests := _read_requests(tables, kind)).empty]
-    for load in collect_answer(loaded, result).loads:
-        if load.before is None or load.during is None or (usual := load.before.rate_per_s * (end_s - start_s)) < 50:
+    frames = [requests for kind, _ in _REQUESTS if not (requests := _read_requests(tables, kind)).empty]
+    answer = collect_answer(loaded, result)
+    for load in answer.loads:
+        before = load.segments[0] if load.segments and answer.timeline.segments[0].end_s <= start_s else None
+        if before is None or (usual := before.rate_per_s * (end_s - start_s)) < 50:
             continue
-        lowest_per_s = min((stats.rate_per_s for stats in load.phases if stats), default=0.0)
+        lowest_per_s = min((stats.rate_per_s for stats in load.segments[1:] if stats), default=0.0)
         for requests in frames:
             own = requests[requests["load"] == load.name]
             answered = own["count"][own["ok"] & (own["time_s"] > start_s) & (own["from_s"] < end_s)].sum()
-            if not own.empty and answered < 0.1 * usual and lowest_per_s > 0.5 * load.before.rate_per_s:
-                rates = f"{load.before.rate_per_s:.3g} -> {lowest_per_s:.3g}/s"
+            if not own.empty and answered < 0.1 * usual and lowest_per_s > 0.5 * before.rate_per_s:
+                rates = f"{before.rate_per_s:.3g} -> {lowest_per_s:.3g}/s"
                 yield (
                     "the summary's rate hides an outage",
                     f"{load.name}: {rates}, but {answered} were answered during it",
@@ -330,9 +332,9 @@ def _check_percentiles(figure: str, series: Series, metric: str, result: RunResu
                 yield f"the {figure} overlay differs from its metric", f"{metric}.p{percent}: {shown_s} for {expected_s}"
 
 
-def _check_load_overlays(result: RunResult, overlays: Overlays, throughput: Lines) -> Iterator[Finding]:
+def _check_load_overlays(result: RunResult, overlays: Overlays) -> Iterator[Finding]:
     tables = result.tables
-    for kind, failures in (*_REQUESTS.values(), ("workloads.request", None)):
+    for kind, failures in (*_REQUESTS, ("workloads.request", None)):
         requests = _read_requests(tables, kind)
         loads = [] if requests.empty else [load for load in requests["load"].unique() if load]
         for load in loads:
@@ -354,11 +356,6 @@ def _check_load_overlays(result: RunResult, overlays: Overlays, throughput: Line
             for figure in ("latency-cdf", "latency-tail"):
                 if metric and loads[0] in overlays[figure] and len(overlays[figure]) == 1:
                     yield from _check_percentiles(figure, overlays[figure][loads[0]][0], metric, result)
-    if moved := [series for series, unit in overlays["throughput"].values() if unit == "B/s"]:
-        by_op = [series for (panel, _), series in throughput.items() if panel == "throughput"]
-        shown, whole = (_Counter.integrate(lines[0].x, [series.y for series in lines]) for lines in (moved, by_op))
-        yield from _compare("the throughput overlay exceeds the run's figure", shown, [whole])
-        yield from _compare("the throughput overlay misses bytes of the run's figure", whole, [shown])
 
 
 def _check_latency_overlays(tables: Tables, overlays: Overlays, own: pd.DataFrame) -> Iterator[Finding]:

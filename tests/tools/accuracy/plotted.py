@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterable
 from contextlib import ExitStack
 from functools import partial
 from inspect import unwrap
@@ -18,7 +19,7 @@ from feitian_sim.report import overlays
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.curves import Curves, curves_of
 from feitian_sim.report.figure_builder import base_unit
-from feitian_sim.report.figures import FIGURES
+from feitian_sim.report.figures import FIGURES, repair
 from feitian_sim.report.run_curves import reduce_run
 from feitian_sim.report.series import Series
 from feitian_sim.report.stored_run import StoredRun
@@ -43,6 +44,7 @@ class _Recorder(_Sink):
 
     label_break = " "
     band_alpha = 0.0
+    heights_in = (1.0,)
 
     def __init__(self) -> None:
         self.lines: dict[tuple[str, str], Series] = {}
@@ -64,6 +66,12 @@ def collect_lines(result: RunResult, figure: str) -> dict[tuple[str, str], Serie
     """Return the lines of a figure by panel and label, as in its CSV file; empty if the figure is omitted."""
     tables, recorder, draw = result.tables, _Recorder(), unwrap(FIGURES[figure])
     data: Any = SimpleNamespace(runs=(tables,), baseline=None, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
+    if figure in ("throughput", "latency"):
+        return _record_overlays(result, [Point(())], [figure])[figure].lines
+    if figure == "recovery":
+        # Its other panels are those of other figures.
+        repair.repair_panel(cast("Any", recorder), data)
+        return recorder.lines
     with patch.multiple(
         sys.modules[draw.__module__], FigureBuilder=recorder, draw_timeline=_Sink(), paper_style=ExitStack
     ):
@@ -78,20 +86,28 @@ def _build_lookup(result: RunResult) -> FactLookup:
     return lookup
 
 
+def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str]) -> dict[str, _Recorder]:
+    """Draw the figures that runs and studies share. The run stands for each of ``points``."""
+    lookup, variants = _build_lookup(result), Variants(Path())
+    runs = [reduce_run(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
+    vars(variants).update(
+        points=points, _list_runs=lambda _: True, read_runs=lambda _: runs, read_shortfalls=lambda _: []
+    )
+    recorders = {name: _Recorder() for name in names}
+    with patch.multiple(overlays, draw_time_axis=_Sink(), draw_marks=_Sink(), paper_style=ExitStack):
+        for name, recorder in recorders.items():
+            layout: Any = SimpleNamespace(select=lambda panels, *_: panels, create_builder=recorder)
+            OVERLAYS[name](variants, layout)
+    return recorders
+
+
 def collect_overlays(result: RunResult) -> dict[str, dict[str, tuple[Series, str]]]:
     """Return a run's line and its unit of y, by figure of a study and panel. The run stands for both variants."""
-    lookup, variants = _build_lookup(result), Variants(Path())
     points = [Point((("load[0].arrival.rate", rate),)) for rate in ("1/s", "2/s")]
-    runs = [reduce_run(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
-    vars(variants).update(points=points, _list_runs=bool, read_runs=lambda _: runs, read_shortfalls=lambda _: [])
-    figures = {}
-    with patch.multiple(overlays, draw_time_axis=_Sink(), draw_faults=_Sink(), paper_style=ExitStack):
-        for name, draw in OVERLAYS.items():
-            recorder = _Recorder()
-            layout: Any = SimpleNamespace(select=lambda names, _: names, create_builder=recorder)
-            draw(variants, layout)
-            figures[name] = {panel: (series, recorder.units[panel]) for (panel, _), series in recorder.lines.items()}
-    return figures
+    return {
+        name: {panel: (series, recorder.units[panel]) for (panel, _), series in recorder.lines.items()}
+        for name, recorder in _record_overlays(result, points, [name for name in OVERLAYS if name != "cdf"]).items()
+    }
 
 
 def collect_curves(result: RunResult) -> dict[str, Curves]:

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.report import overlays, run_curves
-from feitian_sim.report.figures import latency, throughput, traffic
+from feitian_sim.report.figures import traffic
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
 from tests.support.paths import REPOSITORY
@@ -35,12 +35,12 @@ def test_right_figures_have_no_finding(reads):
 @pytest.mark.parametrize(
     ("module", "function", "distort", "cause"),
     [
-        (throughput, "throughput", lambda y: np.roll(y, 8), "the throughput figure shows reads that no disk served"),
-        (throughput, "throughput", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
-        (throughput, "throughput", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
+        (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure shows reads that no disk served"),
+        (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
+        (overlays, "average_steps", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
         (traffic, "growth", lambda y: np.full_like(y, y.mean()), "the traffic figure exceeds the counters"),
-        (latency, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
-        (latency, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
+        (run_curves, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
+        (run_curves, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
     ],
 )
 def test_a_distorted_curve_is_found(reads, monkeypatch, module, function, distort, cause):
@@ -77,25 +77,29 @@ def runs(reads):
 @pytest.mark.parametrize(
     ("run", "function", "causes"),
     [
-        ("reads", "average_steps", ["throughput overlay exceeds"]),
+        ("reads", "average_steps", ["shows reads that no disk served"]),
         (
             "reads",
             "mean_over_runs",
             ["cdf overlay differs", "tail overlay shows", "throughput overlay shows a wrong per"],
         ),
-        ("reads", "measure_rate", ["wrong throughput"]),
-        ("jobs", "mean_over_runs", ["completion overlay", "utilization overlay", "overlaid throughput"]),
-        ("repair", "mean_over_runs", ["recovery overlay", "recovery-curves overlay"]),
+        ("reads", "measure", ["wrong throughput"]),
+        ("jobs", "mean_over_runs", ["completion overlay"]),
+        ("jobs", "average_steps", ["utilization overlay", "overlaid throughput"]),
+        ("repair", "mean_over_runs", ["recovery-curves overlay"]),
+        ("repair", "average_steps", ["recovery overlay"]),
     ],
 )
 def test_a_doubled_overlay_is_found(runs, monkeypatch, run, function, causes):
     assert not list(check_figures(*runs[run]))
-    module = run_curves if function == "measure_rate" else overlays
+    module = run_curves if function == "measure" else overlays
     compute = getattr(module, function)
 
     def compute_wrongly(*arguments):
         right = compute(*arguments)
-        return 2 * right if isinstance(right, float) else replace(right, y=2 * right.y)
+        if function == "measure":
+            return [replace(stats, rate_per_s=2 * stats.rate_per_s) for stats in right]
+        return replace(right, y=2 * right.y)
 
     monkeypatch.setattr(module, function, compute_wrongly)
     reported = "; ".join(dict(check_figures(*runs[run])))
@@ -106,5 +110,5 @@ def test_the_requests_of_a_lock_load_are_its_acquisitions():
     loaded = load(REPOSITORY / "scenarios/nuwa/election-and-locks.yaml", ("duration=30s", "faults=[]", "warmup=0s"))
     result = build(loaded).run()
     (workers,) = collect_answer(loaded, result).loads
-    assert workers.during.succeeded == result.tables.count("workloads.request", ok=True)
+    assert workers.total.succeeded == result.tables.count("workloads.request", ok=True)
     assert not list(check_figures(loaded, result))

@@ -1,4 +1,4 @@
-// Plots: the curves of the run by uPlot, with the faults shaded and one cursor at the chosen time.
+// Plots: the curves of the run by uPlot, with the faults shaded, the cuts as lines, and one cursor at the chosen time.
 //
 // A step in time draws nothing again: it moves the cursors and writes the values.
 
@@ -137,6 +137,9 @@ class Plots {
       windows.rect(left, bbox.top, right - left, bbox.height);
       // A tick at the top marks each start: faults may overlap, or have no duration.
       if (start >= min) starts.rect(left - devicePixelRatio, bbox.top, 2 * devicePixelRatio, 6 * devicePixelRatio);
+    }
+    for (const time of this.page.run.cuts) {
+      if (time >= min && time <= max) starts.rect(chart.valToPos(time, "x", true), bbox.top, devicePixelRatio / 2, bbox.height);
     }
     ctx.save();
     ctx.fillStyle = colour("window");
