@@ -67,6 +67,8 @@ class Table:
     #: On the screen: whether it is indented even without a title, and whether no blank line comes before it.
     is_indented: bool = False
     is_continuation: bool = False
+    #: Whether the screen must keep all its rows, at the cost of other sections.
+    is_whole: bool = False
 
     @property
     def metrics(self) -> list[str]:

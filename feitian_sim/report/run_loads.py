@@ -180,4 +180,5 @@ def _tabulate_segments(answer: Answer, load: LoadResult, scope: str, priority: P
         legend=_explain_bounds(cells),
         priority=priority,
         is_indented=True,
+        is_whole=True,
     )

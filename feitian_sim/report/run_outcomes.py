@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.answer import Answer
@@ -12,10 +13,12 @@ from feitian_sim.experiments.results.utilisation import read_utilisation
 from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
+from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.model import Text
 
 _AT_RISK = "pangu.time_at_risk_s"
 _LOST = "pangu.chunks_lost"
+_MAX_ROLLOUTS = 2
 _NOTHING = Text(sentences=[])
 
 
@@ -28,8 +31,9 @@ def state_outcomes(answer: Answer, results: Results, scope: str) -> Text:
                 # With several runs, the values over all of them are still to be shown.
                 sentence = f"In run 0, {activity.summary[0].lower()}{activity.summary[1:]}" if scope else activity.summary
                 texts.append(Text(sentences=[sentence], metrics=[] if scope else activity.metrics))
-        rollouts = _state_rollouts([rollout for rollout in rollouts_of(results.tables(0)) if rollout.versions], scope)
-        texts.append(rollouts if rollouts.sentences else _state_alarms(results.metrics, results.runs))
+        rollouts = [rollout for rollout in rollouts_of(results.tables(0)) if rollout.versions]
+        # The alarms of a rollout are only its gates.
+        texts.append(Text(sentences=state_rollouts(rollouts, scope) or state_alarms(results.metrics)))
     texts.append(_state_redundancy(answer, results.metrics, results.runs))
     return Text(
         sentences=[sentence for text in texts for sentence in text.sentences],
@@ -48,30 +52,36 @@ def describe_outcome(rollout: RolloutHistory) -> str:
     return f"{outcome}, because of {rollout.reason}" if rollout.reason else outcome
 
 
-def _state_rollouts(rollouts: Sequence[RolloutHistory], scope: str) -> Text:
-    if not rollouts:
-        return _NOTHING
-    last = rollouts[-1]
-    subject = f"last of {len(rollouts):,} rollouts" if rollouts[1:] else "rollout"
-    what = last.what if len(last.versions) == 1 else counted(len(last.versions), "module")
-    return Text(sentences=[f"The {subject} of {what}{scope} was {describe_outcome(last)}."])
+def state_rollouts(rollouts: Sequence[RolloutHistory], scope: str) -> list[str]:
+    """Return a sentence on each of a few rollouts, or one that counts them by outcome."""
+    if len(rollouts) > _MAX_ROLLOUTS:
+        outcomes = Counter(rollout.outcome.replace("-", " ") for rollout in rollouts)
+        counts = [f"{count:,} {'was' if count == 1 else 'were'} {outcome}" for outcome, count in outcomes.items()]
+        return [f"Of {len(rollouts):,} rollouts{scope}, {join_words(counts)}."]
+    return [
+        f"The rollout of {counted(len(rollout.versions), 'module') if len(rollout.versions) > 1 else rollout.what}{scope} "
+        f"was {describe_outcome(rollout)}."
+        for rollout in rollouts
+    ]
 
 
-def _state_alarms(values: Mapping[str, float], run_count: int) -> Text:
+def state_alarms(values: Mapping[str, float]) -> list[str]:
+    """Return a sentence on what the alarm rules noticed and how often they erred; none without rules."""
     fired = values.get("shennong.alarms_count")
     recall = values.get("shennong.recall_ratio")
-    if fired is None or not (fired or recall is not None or "shennong.false_alarms_per_machine_day" in values):
-        return _NOTHING
-    sentences = []
-    if recall is not None:
+    if fired is None:
+        return []
+    if not fired and not recall:
+        return ["No alarm fired." if recall is None else "No alarm noticed a fault."]
+    if recall is None:
+        sentence = f"{format_number(fired)} alarm{'' if fired == 1 else 's'} fired"
+    else:
         detect_s = values.get("shennong.detect_s.mean") if recall else None
-        delay = "" if detect_s is None else f", after {format_seconds(detect_s)} on average"
-        sentences.append(f"Alarms noticed {format_quantity(recall, 'ratio')} of the faults{delay}.")
-    count = f"{format_number(fired)} alarm{'' if fired == 1 else 's'}" if fired else "No alarm"
-    sentence = f"{count} fired{' in the mean run' if fired and run_count > 1 else ''}"
-    if fired and (false_rate := values.get("shennong.false_alarms_per_machine_day")) is not None:
+        delay = "" if detect_s is None else f" after {format_seconds(detect_s)} on average"
+        sentence = f"Alarms noticed {format_quantity(recall, 'ratio')} of the faults{delay}"
+    if (false_rate := values.get("shennong.false_alarms_per_machine_day")) is not None:
         sentence += f", with {format_number(false_rate)} false per machine-day" if false_rate else ", and none was false"
-    return Text(sentences=[*sentences, f"{sentence}."])
+    return [f"{sentence}."]
 
 
 def _state_redundancy(answer: Answer, values: Mapping[str, float], run_count: int) -> Text:

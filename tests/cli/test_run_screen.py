@@ -16,12 +16,14 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.rollout_history import RolloutHistory
 from feitian_sim.kernel.incident import Effect, Period, Timeline, Trigger, divide
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.build import build_report
-from feitian_sim.report.model import Priority, Report
+from feitian_sim.report.model import Priority, Report, Text
 from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.report.run_loads import describe_loads
+from feitian_sim.report.run_outcomes import state_alarms, state_rollouts
 from feitian_sim.report.run_timeline import describe_timeline
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
@@ -173,6 +175,40 @@ operations:
     assert "r4/m0" in lines[2]
     assert "r1/m0" in lines[3]
     assert results.segments.empty
+
+
+def test_a_rollout_opens_with_its_outcome() -> None:
+    bad = RolloutHistory(versions={"pangu": "1.1"}, started_s=60, ended_s=180, outcome="rolled-back", reason="errors")
+    running = RolloutHistory(versions={"pangu": "1.2"}, started_s=200, ended_s=None, outcome="in progress")
+    assert state_rollouts([bad, running], "") == [
+        "The rollout of pangu 1.1 was rolled back after 120 s, because of errors.",
+        "The rollout of pangu 1.2 was in progress at the end of the run.",
+    ]
+    assert state_rollouts([bad, bad, running], "") == ["Of 3 rollouts, 2 were rolled back and 1 was in progress."]
+
+
+@pytest.mark.parametrize(
+    ("values", "sentence"),
+    [
+        ({}, ""),
+        ({"alarms_count": 0}, "No alarm fired."),
+        ({"alarms_count": 3, "false_alarms_per_machine_day": 1.5}, "3 alarms fired, with 1.5 false per machine-day."),
+        (
+            {"alarms_count": 1, "recall_ratio": 0.5, "detect_s.mean": 30, "false_alarms_per_machine_day": 0},
+            "Alarms noticed 50 % of the faults after 30 s on average, and none was false.",
+        ),
+    ],
+)
+def test_alarm_rules_open_with_what_they_noticed(values: dict[str, float], sentence: str) -> None:
+    assert "".join(state_alarms({f"shennong.{name}": value for name, value in values.items()})) == sentence
+
+
+def test_a_full_screen_keeps_every_segment() -> None:
+    answer = _build_two_failovers()
+    opening = Text(sentences=["A long answer."] * 20, priority=Priority.ANSWER)
+    screen = format_screen(Report(title="", sections=[opening, *describe_timeline(answer), *describe_loads(answer)]))
+    assert "More results with --all." in screen
+    assert "0.303 %" in screen
 
 
 def test_long_writes_are_not_reported_as_hung(tmp_path: Path) -> None:

@@ -39,8 +39,6 @@ if TYPE_CHECKING:
 _PNG_COUNT = 3
 _MAX_LOAD_SENTENCES = 2
 _MAX_QUERY_ROWS = 10
-#: A screen never shortens a table of so few segments.
-_FEW_SEGMENTS = 5
 
 
 def build_report(folder: Path) -> Report:
@@ -87,10 +85,10 @@ def _describe_runs(
     if is_about_jobs:
         priority = Priority.OPTIONAL if has_triggers or queries else Priority.MAIN
         yield from describe_jobs(jobs, run, scope, priority, has_cache=has_cache)
-    has_long_table = any(load.count > 1 and len(load.segments) > _FEW_SEGMENTS for load in answer.loads)
+    is_divided = any(load.count > 1 and len(load.segments) > 1 for load in answer.loads)
     for section in describe_utilisation(results.run_folders[0], scope, stated):
-        # The rows of the segments go first.
-        yield replace(section, priority=Priority.OPTIONAL) if has_long_table else section
+        # The rows of the timeline go first.
+        yield replace(section, priority=Priority.OPTIONAL) if is_divided else section
     if not is_about_jobs:
         yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL, has_cache=has_cache)
     sentences = simulated_sentences([results.metrics])

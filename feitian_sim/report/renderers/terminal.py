@@ -90,8 +90,9 @@ def _list_selections(report: Report) -> Iterator[_Selection]:
         selection = replace(selection, max_diagnostics=max_diagnostics)
         yield selection
     for dropped in reversed([section for section in sections if section.priority is Priority.MAIN][1:]):
-        selection = replace(selection, sections=[kept for kept in selection.sections if kept is not dropped])
-        yield selection
+        if not (isinstance(dropped, Table) and dropped.is_whole):
+            selection = replace(selection, sections=[kept for kept in selection.sections if kept is not dropped])
+            yield selection
 
 
 def _format_selection(report: Report, selection: _Selection, width: int) -> list[str]:
@@ -119,7 +120,7 @@ def _format_sections(sections: Sequence[Section], width: int) -> list[list[str]]
 
 
 def _shorten(section: Section, max_rows: int | None) -> Section:
-    if not isinstance(section, Table) or section.priority is Priority.ANSWER:
+    if not isinstance(section, Table) or section.priority is Priority.ANSWER or section.is_whole:
         return section
     if max_rows is None or len(section.rows) <= max_rows + 1:
         return section
