@@ -94,7 +94,7 @@ def test_a_choice_must_be_shown_to_be_no_worse(others: dict, advice: str):
 
 @pytest.mark.parametrize(("worse", "count"), [(12, 3), (20, 5)])
 def test_large_minor_differences_are_not_crowded_out(worse: int, count: int):
-    names = (TIME, "pangu.balancing_s", "pangu.moved_bytes", "pangu.restore_after_detection_s", "hardware.uplink_bytes")
+    names = (TIME, "pangu.balancing_s", "pangu.moved_bytes", "pangu.restore_after_detection_s", "nuwa.write_pause_s")
     answer = answer_of(compare(dict.fromkeys(names, ([10] * 5, [worse] * 5))))
     assert sum("worse with b" in sentence for sentence in (*answer.sentences, *answer.further_differences)) == count
 

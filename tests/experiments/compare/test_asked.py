@@ -248,8 +248,9 @@ def test_a_sweep_of_drains_opens_with_their_time(tmp_path: Path):
         "pangu": {"model": "batched", "dataset": {"bytes": "2GB"}},
         "operations": [{"kind": "machine-drain", "at": "10s", "target": {"machine": "r1/m0"}}],
     }
-    results = feitian_sim.sweep(scenario, {"pangu.drain.rate": ["5MB/s", "20MB/s"]}, output=tmp_path)
-    assert format_screen(sweep.build_report(results.directory)).startswith("Chunk server drain time")
+    feitian_sim.sweep(scenario, {"pangu.drain.rate": ["5MB/s", "20MB/s"]}, output=tmp_path)
+    (folder,) = tmp_path.glob("drain-*")
+    assert format_screen(sweep.build_report(folder)).startswith("Chunk server drain time")
 
 
 def _render(comparison: Comparison) -> str:
