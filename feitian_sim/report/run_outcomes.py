@@ -58,11 +58,11 @@ def state_rollouts(rollouts: Sequence[RolloutHistory], scope: str) -> list[str]:
         outcomes = Counter(rollout.outcome.replace("-", " ") for rollout in rollouts)
         counts = [f"{count:,} {'was' if count == 1 else 'were'} {outcome}" for outcome, count in outcomes.items()]
         return [f"Of {len(rollouts):,} rollouts{scope}, {join_words(counts)}."]
-    return [
-        f"The rollout of {counted(len(rollout.versions), 'module') if len(rollout.versions) > 1 else rollout.what}{scope} "
-        f"was {describe_outcome(rollout)}."
-        for rollout in rollouts
-    ]
+    sentences = []
+    for rollout in rollouts:
+        what = counted(len(rollout.versions), "module") if len(rollout.versions) > 1 else rollout.what
+        sentences.append(f"The rollout of {what}{scope} was {describe_outcome(rollout)}.")
+    return sentences
 
 
 def state_alarms(values: Mapping[str, float]) -> list[str]:

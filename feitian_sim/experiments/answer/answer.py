@@ -80,7 +80,8 @@ class Answer:
         answer = TypeAdapter(Answer).validate_python(document)
         timeline = answer.timeline
         segments = divide(timeline.triggers, timeline.periods, answer.warmup_s, answer.duration_s)
-        if any(load.count and len(load.segments) != len(segments) <= MAX_SEGMENTS for load in answer.loads):
+        lengths = {len(load.segments) for load in answer.loads if load.count}
+        if len(segments) <= MAX_SEGMENTS and lengths - {len(segments)}:
             raise ValueError("the statistics of a load do not match the segments")
         return replace(answer, timeline=replace(timeline, segments=segments))
 

@@ -63,7 +63,7 @@ def measure_loads(
     """Return the statistics of a scenario's loads. ``find_requests`` returns the requests of the load with a name."""
     nouns = {kind.name: kind.noun for kind in load_kinds(scenario.used)}
     indices = range(len(timeline.segments))
-    groups = [indices, *([index] for index in indices)] if len(indices) > 1 else [indices]
+    groups: list[Sequence[int]] = [indices, *([index] for index in indices)] if len(indices) > 1 else [indices]
     results = []
     for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
         op = getattr(load, "kind", "")

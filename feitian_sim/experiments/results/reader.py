@@ -139,8 +139,9 @@ class StudyFolder:
         if not (path := confined(self.directory.absolute(), SEGMENTS_FILE)).is_file():
             return pd.DataFrame(columns=list(SEGMENT_COLUMNS))
         self._check_hash(path)
-        texts = dict.fromkeys(("variant", "load", "in_force", "lower_bounds"), str)
-        return pd.read_csv(path, converters=texts)
+        texts = ("variant", "load", "in_force", "lower_bounds")
+        blanks = {name: [""] for name in SEGMENT_COLUMNS if name not in texts}
+        return pd.read_csv(path, dtype=dict.fromkeys(texts, str), keep_default_na=False, na_values=blanks)
 
     def _check_hash(self, path: Path) -> None:
         about = self.manifest.get("files", {}).get(path.relative_to(self.directory.absolute()).as_posix())
