@@ -1,7 +1,7 @@
 """Presents latency histograms as weighted requests, so that the same code measures both.
 
 A model that records no single requests of the fact kind ``K`` emits ``K_bin`` instead: ``count`` requests of
-``size_bytes`` in all, which took ``latency_ns`` each and ended between ``from_ns`` and the time of the fact.
+``size_bytes`` in all, which took ``latency_ns`` each and ended from ``from_ns`` to ``until_ns``.
 :func:`with_bins` turns these into rows of ``K``. Code that counts rows must then use :func:`weights`; a request that
 was recorded by itself has the weight 1.
 """
@@ -27,10 +27,10 @@ def binned_kinds(kinds: Iterable[str]) -> list[str]:
 def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
     """Return tables in which a kind of request that has only histograms has a row for each bin.
 
-    The requests of a bin are taken to end evenly over its interval, up to the completion of its load. A bin is divided
-    at the end of the warm-up and at each time in ``cuts_s``, so pass the edges of all windows by which rows will be
-    selected. A row has the bin's other columns,
-    and ``time_s`` (the middle of its interval), ``start_s``, ``weight`` and ``spread_s`` (half its interval).
+    The model ends its bins at the cuts of the run, so a row starts and ends in the segments in which its requests did.
+    For other windows, such as those of a figure, pass their edges as ``cuts_s``: the requests of a bin are taken to end
+    evenly over its interval. A row has the bin's other columns, and ``time_s`` (the middle of its interval),
+    ``start_s``, ``weight`` and ``spread_s`` (half its interval).
     Its ``size_bytes`` and ``simulated`` are its share of the bin's.
     """
 
@@ -38,11 +38,6 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
         if columns := tables.columns(kind):
             return columns
         bins = tables.columns(kind + BIN_SUFFIX)
-        if bins and (ends_s := tables.lookup("run.load_complete", "load", "end_s")):
-            until_s = bins["time_s"].copy()
-            for load, end_s in ends_s.items():
-                np.clip(end_s, bins["from_s"], until_s, out=until_s, where=bins["load"] == load)
-            bins = {**bins, "time_s": until_s}
         return _divided(bins, np.unique(np.append(cuts_s, tables.warmup_s))) if bins else {}
 
     return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
@@ -70,10 +65,10 @@ def extent_s(columns: Mapping[str, Column]) -> tuple[Floats, Floats]:
 def _divided(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
     """Return a row for each non-empty part of a bin between two of the ascending ``cuts_s``."""
     first = np.searchsorted(cuts_s, bins["from_s"], side="right")
-    parts = np.maximum(np.searchsorted(cuts_s, bins["time_s"], side="left") - first, 0) + 1
+    parts = np.maximum(np.searchsorted(cuts_s, bins["until_s"], side="left") - first, 0) + 1
     row = np.repeat(np.arange(len(parts)), parts)
     edge = first[row] + np.arange(len(row)) - (np.cumsum(parts) - parts)[row]
-    from_s, until_s, count = bins["from_s"][row], bins["time_s"][row], bins["count"][row]
+    from_s, until_s, count = bins["from_s"][row], bins["until_s"][row], bins["count"][row]
     edges_s = np.concatenate([[-np.inf], cuts_s, [np.inf]])
     low_s, high_s = np.clip(edges_s[edge], from_s, until_s), np.clip(edges_s[edge + 1], from_s, until_s)
     # Each bin rounds at another fraction. Otherwise the sparse bins of the tail would all fall into the same part.
@@ -81,10 +76,12 @@ def _divided(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
     before, through = (np.floor((at_s - from_s) * per_s + rounding).astype(np.int64) for at_s in (low_s, high_s))
     weight = np.where(high_s == until_s, count, through) - before
     kept = weight > 0
-    row, middle_s = row[kept], (low_s + high_s)[kept] / 2
-    return {name: bins[name][row] for name in bins if name not in ("count", "from_s", "latency_s")} | {
+    row = row[kept]
+    # Whole nanoseconds, so that a request that started at a cut does not seem to start just before it.
+    middle_s = np.round((low_s + high_s)[kept] / 2, 9)
+    return {name: bins[name][row] for name in bins if name not in ("count", "from_s", "until_s", "latency_s")} | {
         "time_s": middle_s,
-        "start_s": middle_s - bins["latency_s"][row],
+        "start_s": np.round(middle_s - bins["latency_s"][row], 9),
         "size_bytes": bins["size_bytes"][row] * (weight[kept] / count[kept]),
         "weight": weight[kept],
         "simulated": bins["simulated"][row] * (weight[kept] / count[kept]),

@@ -156,12 +156,6 @@ def find_active_periods(
     return _after_warmup(tables, periods) or find_load_periods(tables)
 
 
-def find_binned_start_s(tables: Tables, load: str) -> float:
-    """Return the ``start`` of a load that has only histograms, whose rows may seem to start earlier; else 0."""
-    is_binned = tables.count("pangu.operation_bin")
-    return float(tables.lookup("run.load_period", "load", "from_s").get(load, 0.0)) if is_binned else 0.0
-
-
 def find_load_periods(tables: Tables) -> list[Interval]:
     """Return the periods after the warm-up in which a load of any system was active; all of that time if none was."""
     periods = zip(*(tables.column("run.load_period", name).tolist() for name in ("from_s", "until_s")), strict=True)

@@ -65,7 +65,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     grid_s = until_s + (last_s - until_s) * _GRID
     if requests.weight is not None:
         # Histograms are exact only at the ends of their intervals.
-        edges_s = np.round(end_s + requests.spread_s, 6)
+        edges_s = tables.column("pangu.operation_bin", "time_s")
         grid_s = np.unique(np.append(np.clip(edges_s, until_s, last_s), until_s))
 
     def by_then(times_s: Floats, chosen: Column) -> Floats:

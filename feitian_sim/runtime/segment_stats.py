@@ -15,7 +15,6 @@ import numpy as np
 from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.incident import Segment
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats
-from feitian_sim.kernel.request_latency import find_binned_start_s
 from feitian_sim.runtime.load_requests import LoadRequests
 
 
@@ -72,7 +71,7 @@ def measure(
     """Return one load's statistics in each group of segments; None where it was not active and has no request.
 
     A group holds indices of ``segments``, which must be all those of the run. Requests that ended before the first
-    segment are left out. Histograms must have been divided at the starts of the segments.
+    segment are left out.
     """
     if not segments:
         return tuple(None for _ in groups)
@@ -144,8 +143,8 @@ def _find_active_s(requests: LoadRequests) -> tuple[float, float]:
     load = str(requests.load[0])
     is_complete = requests.tables.count("run.load_complete", load=load) > 0
     last_s = float(np.max(requests.open_end_s + requests.spread_s)) if is_complete else np.inf
-    first_s = float(np.min(requests.start_s - requests.spread_s))
-    return max(first_s, find_binned_start_s(requests.tables, load)), last_s
+    # In whole nanoseconds, so that a load that starts at a cut is not active just before it.
+    return round(float(np.min(requests.start_s - requests.spread_s)), 9), last_s
 
 
 def _take(requests: LoadRequests, rows: Column, load: str) -> LoadRequests:

@@ -20,12 +20,14 @@ class OperationDropped(Fact):
 
 @fact("workloads.dropped_batch")
 class ArrivalsDropped(Fact):
-    """An open-loop load of the batched model has dropped ``count`` arrivals since the last sample or fault."""
+    """An open-loop load of the batched model has dropped ``count`` arrivals from ``from_ns`` to ``until_ns``."""
 
     load: str
     op: str
     reason: str
     count: int
+    from_ns: int
+    until_ns: int
 
 
 @fact("workloads.request", canonical=False)

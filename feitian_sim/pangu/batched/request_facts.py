@@ -7,12 +7,13 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.operation_bin")
 class OperationBin(Fact):
-    """One non-empty bin of the latency histogram of a load, operation and outcome, for requests ended since ``from_ns``.
+    """One non-empty bin of the latency histogram of a load, operation and outcome.
 
-    Emitted at the end of each sampling interval and before each fault takes effect. ``op``, ``ok`` and ``error`` are as
-    in ``pangu.operation``. ``degraded``: the read had to decode. ``latency_ns`` is the mean of the bin, which is at most
-    2 % wide. ``simulated`` requests were simulated; scaled by the time that their window represents, they stand for
-    ``count`` requests of ``size_bytes`` bytes in all. Every interval has a window of its own.
+    Its requests ended from ``from_ns`` to ``until_ns``, and started ``latency_ns`` earlier: the mean of the bin, which is
+    at most 2 % wide. No segment of the run starts within either range. Emitted at least at each sample and before each
+    fault takes effect. ``op``, ``ok`` and ``error`` are as in ``pangu.operation``. ``degraded``: the read had to decode.
+    ``simulated`` requests were simulated; scaled by the time that their window represents, they stand for ``count``
+    requests of ``size_bytes`` bytes in all. Every sampling interval has a window of its own.
     """
 
     load: str
@@ -25,6 +26,7 @@ class OperationBin(Fact):
     count: int
     size_bytes: int
     from_ns: int
+    until_ns: int
 
 
 @fact("pangu.request_window")

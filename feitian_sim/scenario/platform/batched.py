@@ -59,7 +59,7 @@ from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, lis
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.layouts import place_dataset, release_layout
-from feitian_sim.scenario.platform.warmup import find_busy_start_ns
+from feitian_sim.scenario.platform.warmup import find_busy_start_ns, warmup_ends_ns
 from feitian_sim.scenario.plugin_snapshot import PluginSnapshot
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import MASTER_ROLE, list_spares, roles
@@ -213,6 +213,8 @@ class BatchedRuns:
             given = self._config, scenario.kuafu, self._loads, find_busy_start_ns(scenario), scenario.duration
             find = partial(find_data_file, base_dir=self._loaded.base_dir, data_dirs=self._loaded.data_dirs)
             self.requests = Requests(self.datacenter, cell, self.layout, *given, find, self._capacity_check)
+            for time_ns in warmup_ends_ns(scenario):
+                self.requests.histograms.cut(time_ns)
         sim.probes.append(self._capacity_check.sample)
         observer = Observer(sim, cell, self._config, self.layout.chunks)
         usage = UsageMonitor(self.datacenter, cell)

@@ -22,6 +22,7 @@ def request_bins(found):
     columns = {name: np.array(values) for name, values in zip(_NAMES, zip(*found, strict=True), strict=True)}
     texts = {"load": "web", "op": "read"}
     columns |= {name: np.full(len(found), text, dtype=object) for name, text in texts.items()}
+    columns["until_s"] = columns["time_s"]
     columns["simulated"] = columns["count"] // 4
     return columns | {"error": np.where(columns["ok"], "", "timeout").astype(object), "size_bytes": 10 * columns["count"]}
 

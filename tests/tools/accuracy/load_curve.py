@@ -124,11 +124,6 @@ def _collect_requests(run: Run, load: Any, name: str) -> _Requests:
             is_own &= ~np.isin(ended["op"].astype(str), _PANGU_SETUP_OPS)
         ended = {key: column[is_own] for key, column in ended.items()}
     parts = [ended, rows(dropped_arrivals(tables), load=name)]
-    if "spread_s" in ended:
-        # Histograms record no starts, and part of a batched latency is added without passing on the clock. So a request
-        # started between its end less its latency, and its end.
-        half_s = (ended["time_s"] - ended["start_s"]) / 2
-        parts[0] = {**ended, "start_s": ended["start_s"] + half_s, "spread_s": ended["spread_s"] + half_s}
     if kind != "ecs.instance_requested" and (unfinished := rows(tables.columns("run.unfinished"), load=name)):
         parts.append({"start_s": np.repeat(unfinished["start_s"], unfinished["count"])})
     columns = [np.zeros((3, 0))]

@@ -94,6 +94,8 @@ class Scheduler:
         #: Called each time before and after the loop runs.
         self.before_run: list[Callable[[], object]] = []
         self.after_run: list[Callable[[], object]] = []
+        #: Called with each time, now or later, at which a period of repair may start.
+        self.on_repair_due: list[Callable[[int], object]] = []
         #: Called with groups that have lost a piece or are about to be copied.
         self.on_change: Callable[[Numbers], object] = lambda _: None
         self._queues: list[deque[Numbers]] = [deque() for _ in range(QUEUES)]
@@ -155,11 +157,19 @@ class Scheduler:
         parts.append(running["group"][running["lane"] != REPAIR])
         return sum(map(self._table.weigh, parts))
 
-    def estimate_repair_ns(self) -> float:
-        """Return how long the open repairs will take at the speed of the running ones; 0 if none is transferring."""
+    def is_transferring(self, lane: int) -> bool:
+        """Return whether a lane has a running copy that is not just waiting to fail."""
+        return bool(self.lanes[lane].active and len(self._list_transferring(lane)))
+
+    def _list_transferring(self, lane: int) -> Ints:
         rows = self.copies.heap_rows[: self.running_count]
         running = self.copies.running
-        rows = rows[(running["lane"][rows] == REPAIR) & (running["phase"][rows] != FAILING)]
+        return rows[(running["lane"][rows] == lane) & (running["phase"][rows] != FAILING)]
+
+    def estimate_repair_ns(self) -> float:
+        """Return how long the open repairs will take at the speed of the running ones; 0 if none is transferring."""
+        rows = self._list_transferring(REPAIR)
+        running = self.copies.running
         if not len(rows):
             return 0.0
         spans_ns = running["transfer_end_ns"][rows] - running["transfer_start_ns"][rows] + running["dispatch_ns"][rows]
@@ -243,11 +253,19 @@ class Scheduler:
 
     def ticket(self) -> int:
         """Record the current time in ``ticket_ns`` and return its index, the ticket."""
+        self._announce_repair(self.clock_ns)
         self._make_room()
         ticket = self._progress.ticket_count
         self.copies.ticket_ns[ticket] = self.clock_ns
         self._progress.ticket_count += 1
         return ticket
+
+    def _announce_repair(self, queued_ns: int) -> None:
+        for callback in self.on_repair_due:
+            if not self.is_transferring(REPAIR):
+                callback(queued_ns)
+            if self._config.delay:
+                callback(queued_ns + self._config.delay)
 
     def resume(self, *, has_gained: bool = False) -> None:
         """Resume after a cluster change. ``has_gained``: a server or disk became available for blocked repairs."""
@@ -494,6 +512,7 @@ class Scheduler:
 
     def _retry_failed(self, due_ns: int) -> None:
         if groups := list(self._failed.pop(due_ns, ())):
+            self._announce_repair(self.clock_ns)
             self._requeue_failed(groups)
             if count := self._count_urgent(groups):
                 self._plan_first(count)
@@ -653,7 +672,10 @@ class Scheduler:
         while True:
             repairs.wants_more = any(self._queues)
             self._progress.idle_waits_for = self._idle_waits_for()
+            first_ticket = self._progress.ticket_count
             stopped = self._advance(loop.RUN, until_ns)
+            for ticket in range(first_ticket, self._progress.ticket_count):
+                self._announce_repair(int(self.copies.ticket_ns[ticket]))
             self._take_returned()
             if stopped == loop.REACHED:
                 break

@@ -10,8 +10,6 @@ between the client and the primary, and one leg for each piece between the prima
 
 from __future__ import annotations
 
-import math
-
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.record import Rows
@@ -40,13 +38,11 @@ from feitian_sim.pangu.batched.requests.master_log import (
 from feitian_sim.pangu.batched.requests.state import (
     ALLOCATE,
     BACKING_OFF,
-    BINS_PER_OCTAVE,
     CALL_FAILED,
-    COUNT,
     DEGRADED,
+    DROPPED,
     FINISH,
     FULL,
-    LATENCY_NS,
     LEASE,
     LOCATE,
     NEVER,
@@ -54,14 +50,13 @@ from feitian_sim.pangu.batched.requests.state import (
     NO_ROOM,
     OK,
     SEAL,
-    SIMULATED,
-    SIZE_BYTES,
     THINKING,
     TIMED_OUT,
     TRANSFER,
     UNAVAILABLE,
     Arrival,
     Leg,
+    Progress,
     Request,
     Traffic,
 )
@@ -75,16 +70,38 @@ _AHEAD = 8
 
 
 @inlined
+def _stretch_ns(progress: Progress) -> int:
+    """Return the real time that the present one stands for, when the window is stretched over its whole segment."""
+    return progress.segment_start_ns + int((progress.now_ns - progress.window_start_ns) * progress.weight)
+
+
+@inlined
+def _log(
+    traffic: Traffic, load: int, outcome: int, start_ns: int, latency_ns: int, size_bytes: int, weight: float
+) -> None:
+    ending = traffic.endings[traffic.progress.endings]
+    traffic.progress.endings += 1
+    ending.load = load
+    ending.outcome = outcome
+    # The calls of a last request may outlast the run.
+    ending.start_ns = max(0, min(start_ns, traffic.settings.duration_ns - latency_ns))
+    ending.latency_ns = latency_ns
+    ending.size_bytes = size_bytes
+    ending.weight = weight
+
+
+@inlined
 def _admit(traffic: Traffic, arrival: Arrival) -> int:
     """Turn an arrival into a request and return that, or -1 if too many of its load are in flight."""
     load = traffic.loads[arrival.load]
     if load.in_flight >= load.max_in_flight:
-        load.dropped += 1
+        _log(traffic, arrival.load, DROPPED, _stretch_ns(traffic.progress), 0, 0, traffic.progress.weight)
         return -1
     load.in_flight += 1
     traffic.progress.free_requests -= 1
     request: Request = traffic.requests[traffic.free_requests[traffic.progress.free_requests]]
     request.start_ns = arrival.start_ns
+    request.real_start_ns = _stretch_ns(traffic.progress)
     request.load = arrival.load
     request.client = arrival.client
     request.file = arrival.file
@@ -124,12 +141,11 @@ def _finish(traffic: Traffic, request: Request, outcome: int) -> None:
         # Its client gave up while it was waiting for a disk.
         latency_ns = traffic.settings.deadline_ns
         outcome = TIMED_OUT if outcome <= DEGRADED else outcome
-    mantissa, exponent = math.frexp(latency_ns + 1.0)
-    place = exponent * BINS_PER_OCTAVE + int((2 * mantissa - 1) * BINS_PER_OCTAVE)
-    traffic.histogram[load, outcome, place, SIMULATED] += 1
-    traffic.histogram[load, outcome, place, COUNT] += weight
-    traffic.histogram[load, outcome, place, LATENCY_NS] += weight * latency_ns
-    traffic.histogram[load, outcome, place, SIZE_BYTES] += weight * request.size_bytes
+    # A request belongs to the segment whose weight it has: that of its start if it has waited for a timer, else this one.
+    start_ns = request.real_start_ns
+    if not request.weight:
+        start_ns = _stretch_ns(traffic.progress) - (traffic.progress.now_ns - request.start_ns)
+    _log(traffic, load, outcome, start_ns, latency_ns, request.size_bytes, weight)
     traffic.loads[load].in_flight -= 1
     end_ns = traffic.progress.now_ns + max(0, request.extra_ns - request.skipped_ns)
     traffic.loads[load].last_end_ns = max(traffic.loads[load].last_end_ns, end_ns)
@@ -438,13 +454,15 @@ def _estimate_advance_us(_table: Table, traffic: Traffic, arrivals: Rows[Arrival
 def advance(table: Table, traffic: Traffic, arrivals: Rows[Arrival], until_ns: int) -> int:
     """Admit ``arrivals``, which are sorted by time, and run up to ``until_ns``.
 
-    Returns -1, or the number of admitted arrivals if it has stopped early for lack of free rows or for a
-    ``starved_load``.
+    Returns -1, or the number of admitted arrivals if it has stopped early for lack of free rows, for a
+    ``starved_load``, or because ``endings`` is full.
     """
     progress = traffic.progress
     admitted = 0
     reserve = group_width(table) + len(traffic.members)
     while min(progress.free_requests, progress.free_legs, progress.free_accesses) > reserve and progress.starved_load < 0:
+        if progress.endings == len(traffic.endings):
+            break
         # First the consequences of the last event. They are deferred to here so that each is compiled only once.
         if traffic.log.is_due:
             advance_log(traffic)

@@ -30,15 +30,11 @@ CALL_FAILED = 2
 # that also runs between windows.
 POSITIONING, FLOWING, SENDING, COMMITTING, ENDING, LOG_SYNCING, LOG_REPLYING, THINKING = range(8)
 BLOCKED, TIMING_OUT, BACKING_OFF = range(8, 11)
-# Outcomes, and the sums in a bin: requests simulated, requests represented, and their latency and bytes.
-OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL = range(OUTCOMES := 5)
-SIMULATED, COUNT, LATENCY_NS, SIZE_BYTES = range(4)
+# Outcomes. The last is that of an arrival that found too many requests in flight.
+OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL, DROPPED = range(OUTCOMES := 6)
 # The purposes for which values are derived from a request's draw. Lower numbers are those of pieces.
 NEXT_DRAW, LOCATION_MISS_DRAW, LOCATION_AGE_DRAW, GROUP_DRAW = range(64, 68)
 FIRST_SERVER_DRAW = 128
-#: Bins for each doubling of latency, so that none is wider than 1.6 %.
-BINS_PER_OCTAVE = 64
-BINS = 64 * BINS_PER_OCTAVE
 
 
 class Settings(Record):
@@ -76,6 +72,7 @@ class Settings(Record):
     first_backoff_ns: int
     max_backoff_ns: int
     cache_ttl_ns: int
+    duration_ns: int
     #: Limits of the client policy; 0 for none.
     max_attempts: int
     attempt_timeout_ns: int
@@ -91,6 +88,11 @@ class Progress(Record):
     weight: float
     #: The real time that the present window represents.
     segment_ns: int
+    #: When that started, and when the window did on the loop's clock.
+    segment_start_ns: int
+    window_start_ns: int
+    #: The used rows of ``Traffic.endings``.
+    endings: int
     #: A closed load whose supply of requests is used up, which stops the loop.
     starved_load: int
     #: The real time at which the latest repair ended.
@@ -134,7 +136,6 @@ class Load(Record):
     in_flight: int
     #: When its latest request ended, on the loop's clock.
     last_end_ns: int
-    dropped: int
     is_closed: bool
     #: Of a closed load: its unused rows of ``Traffic.supply``, and the time before which it gets no more.
     next_row: int
@@ -182,6 +183,8 @@ class Request(Record):
     age_bytes: float
     worker: int
     think_ns: int
+    #: The real time that its start stands for.
+    real_start_ns: int
     #: The draw of its arrival, which no retry changes.
     first_draw: int
     phase: int
@@ -218,6 +221,17 @@ class Request(Record):
     #: The batch of the master's log that it waits for, and the next request that waits.
     batch: int
     following: int
+
+
+class Ending(Record):
+    """A request that has ended or was dropped. It stands for ``weight`` requests, and started at a real time."""
+
+    load: int
+    outcome: int
+    start_ns: int
+    latency_ns: int
+    size_bytes: int
+    weight: float
 
 
 class Leg(Record):
@@ -570,5 +584,5 @@ class Traffic(NamedTuple):
     #: A binary heap, and the position of each owner in it; disks count from the end.
     timers: Rows[Timer]
     timer_positions: Ints
-    #: [loads, OUTCOMES, BINS, 4].
-    histogram: Floats
+    #: The log of the requests that are in no histogram yet.
+    endings: Rows[Ending]

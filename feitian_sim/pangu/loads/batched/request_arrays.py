@@ -24,6 +24,7 @@ from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT_BATCHED
 #: Cached locations, and recent repairs, that are remembered. Beyond that, clients learn of repairs sooner.
 CACHE_ROWS = 1 << 15
 _FIRST_ROWS = 1 << 10
+_ENDING_ROWS = 1 << 16
 #: The links to one server: two NICs, two uplinks, two zone links, the core, and two of its disk.
 _HOPS_PER_SERVER = 9
 _CLASSES = {"online": state.ONLINE, "normal": state.NORMAL, "background": state.BACKGROUND}
@@ -125,7 +126,7 @@ def allocate_traffic(
         free_accesses=empty,
         timers=state.Timer.allocate(len(disks)),
         timer_positions=np.full(len(disks), -1),
-        histogram=np.zeros((len(loads), state.OUTCOMES, state.BINS, 4)),
+        endings=state.Ending.allocate(_ENDING_ROWS),
     )
     return enlarge_traffic(traffic)
 

@@ -46,6 +46,7 @@ from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.facts import BelowMinimum, ClusterFull, Operation, PageCacheUse
 from feitian_sim.pangu.loads.batched.backlogs import Overload
 from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
+from feitian_sim.pangu.loads.batched.histograms import Histograms
 from feitian_sim.pangu.loads.batched.mean_load import Demand
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands, find_queued
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad
@@ -90,11 +91,6 @@ _LIGHT_BUSY = 0.25
 _COPY_SAMPLES = 100
 #: Files are deleted before a load has written this share of the cluster's capacity again.
 _EXPIRY_RATIO = 0.002
-_ERRORS = {
-    state.UNAVAILABLE: "too few replicas or pieces can be reached",
-    state.TIMED_OUT: "timed out",
-    state.FULL: "the cluster is full",
-}
 
 
 class Requests:
@@ -167,6 +163,10 @@ class Requests:
             caches=caches,
             request_bytes=max(demand.size_bytes for demand in self._demands),
         )
+        self.hardware.traffic.settings.duration_ns = duration_ns
+        self.histograms = Histograms(
+            sim, cell.scheduler, self._loads, max_in_flight=self.hardware.traffic.loads["max_in_flight"].tolist()
+        )
         self.utilization = Utilization(
             datacenter, self.hardware.busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
         )
@@ -192,8 +192,8 @@ class Requests:
         self._noted_clock_ns = self._noted_copies = 0
         # The span that has been simulated without a gap and not reported: its start and its requests.
         self._window = 0, 0
-        self._dropped = np.zeros((len(loads), 2))
-        self._rounding = np.zeros((len(loads), state.OUTCOMES))
+        # By load: the arrivals that had no file to read and are not reported yet.
+        self._without_file = np.zeros(len(loads))
         self._tick: Timer | None = None
         self._is_copying = self._was_full = False
         self._was_below_minimum = False
@@ -211,7 +211,7 @@ class Requests:
             if time_ns < duration_ns:
                 sim.call_at(time_ns, self._change_loads)
         cell.scheduler.has_clients = True
-        cell.before_change.append(self._emit)
+        cell.before_change.append(self._emit_at_cut)
         cell.after_change.append(self._note_change)
         cell.after_review.append(self.end_segment)
         cell.scheduler.before_run.append(self._watch_copies)
@@ -364,6 +364,8 @@ class Requests:
         self.hardware.traffic.progress.rebuilt_ns = self._cell.scheduler.lanes[REPAIR].last_ns
         progress = self.hardware.traffic.progress
         progress.segment_ns = span_ns
+        progress.segment_start_ns = self._done_ns
+        progress.window_start_ns = progress.now_ns
         for number in active if progress.skipped_ns else ():
             times_ns = int(progress.now_ns) + window_ns // 2, self._done_ns + span_ns // 2
             loads[number].miss_ratio = self._loads[number].estimate_miss_ratio(
@@ -378,9 +380,9 @@ class Requests:
             self._budget -= cost
         self._repair_budget = max(0.0, self._repair_budget - self._repair_share * whole)
         self.hardware.account(window_ns, count, weight)
-        self._dropped += weight * np.c_[loads["dropped"], [load.without_file for load in self._loads]]
         for number, load in enumerate(self._loads):
-            loads[number].dropped = load.without_file = 0
+            self._without_file[number] += weight * load.without_file
+            load.without_file = 0
         if abs(int(loads["in_flight"].sum()) - in_flight) > 3 * math.sqrt(count + 9):
             self._extra = _PER_CHANGE * self._reserve
         self._window = self._window[0], self._window[1] + count
@@ -432,7 +434,9 @@ class Requests:
                 rows = rows[taken:]
                 starved = int(progress.starved_load)
                 progress.starved_load = -1
-                if starved < 0:
+                if starved < 0 and progress.endings == len(hardware.traffic.endings):
+                    self._emit_endings()
+                elif starved < 0:
                     hardware.grow()
                 else:
                     ahead_ns = min(until_ns - from_ns, end_ns - int(progress.now_ns))
@@ -486,7 +490,7 @@ class Requests:
         self._max_offered = max(self._max_offered, self._offered)
 
     def _change(self) -> None:
-        self._emit()
+        self._emit_at_cut()
         self._note_change()
 
     def _note_change(self) -> None:
@@ -636,6 +640,7 @@ class Requests:
             if self._is_over(load) and not row.in_flight:
                 end_ns = self._done_ns + round(max(0, int(row.last_end_ns) - clock_ns) * weight)
                 end_ns = min(self._sim.now, max(end_ns, load.stop_ns if load.left else 0))
+                self.histograms.cut(end_ns + 1)
                 self._sim.emit(LoadComplete(self._incomplete.pop(number).name, end_ns))
 
     def _is_over(self, load: OpenLoad | ClosedLoad) -> bool:
@@ -648,11 +653,19 @@ class Requests:
             self._sim.emit(RequestWindow(from_ns + self._sim.now - until_ns, count))
         self._window = until_ns, 0
 
+    def _emit_at_cut(self) -> None:
+        self.histograms.cut(self._sim.now)
+        self._emit()
+
+    def _emit_endings(self) -> None:
+        traffic = self.hardware.traffic
+        self.histograms.emit(traffic.endings[: traffic.progress.endings])
+        traffic.progress.endings = 0
+
     def _emit(self) -> None:
         """End the segment, and emit the histograms since the last call."""
         self._catch_up()
         emit = self._sim.emit
-        histogram = self.hardware.traffic.histogram
         if self._emitted_ns == self._sim.now:
             return
         self._emit_window(self._sim.now)
@@ -660,28 +673,13 @@ class Requests:
         if self._config.page_cache and progress.hits + progress.misses:
             emit(PageCacheUse(round(progress.hits), round(progress.misses)))
             progress.hits = progress.misses = 0.0
-        for number, outcome in np.argwhere(histogram[..., state.SIMULATED].any(axis=2)).tolist():
+        self._emit_endings()
+        for number in np.flatnonzero(self._without_file >= 1.0).tolist():
             load = self._loads[number]
-            bins = histogram[number, outcome]
-            used = np.flatnonzero(bins[:, state.SIMULATED])
-            simulated, weights, latencies_ns, sizes = bins[used].T
-            # Rounded so that the errors do not add up.
-            totals = self._rounding[number, outcome] + np.cumsum(weights)
-            counts = np.diff(np.floor(totals), prepend=0.0)
-            self._rounding[number, outcome] = totals[-1] % 1.0
-            bins[used] = 0.0
-            error = _ERRORS.get(outcome, "")
-            columns = (latencies_ns / weights, simulated, counts, sizes / weights * counts)
-            kind = load.name, load.config.kind, not error, error, outcome == state.DEGRADED
-            for latency_ns, sampled, count, size_bytes in np.rint(columns).astype(np.int64).T.tolist():
-                emit(OperationBin(*kind, latency_ns, sampled, count, size_bytes, self._emitted_ns))
-        for number, cause in np.argwhere(self._dropped >= 1.0).tolist():
-            load = self._loads[number]
-            count = int(self._dropped[number, cause])
-            limit = self.hardware.traffic.loads[number].max_in_flight
-            reason = "there was no file yet" if cause else f"{limit} were in flight"
-            emit(ArrivalsDropped(load.name, load.config.kind, reason, count))
-            self._dropped[number, cause] -= count
+            count = int(self._without_file[number])
+            reason = "there was no file yet"
+            emit(ArrivalsDropped(load.name, load.config.kind, reason, count, self._emitted_ns, self._sim.now))
+            self._without_file[number] -= count
         self._emitted_ns = self._sim.now
 
     def _note_busiest(self, _time_ns: int, busiest: Busiest) -> None:
