@@ -180,7 +180,7 @@ class PanguClient:
     ) -> Steps:
         """Create a file and write ``size_bytes`` into it, in requests of ``request_bytes`` or of a chunk each.
 
-        With ``pangu.coding.on_write``, each request is a stripe. ``purpose`` counts the bytes in ``hardware.transferred``.
+        With ``pangu.coding.on_write``, each request is a stripe. A ``purpose`` is metered in ``hardware.transferred``.
         """
         steps = partial(self._writing.write_file, path, size_bytes, request_bytes)
         yield from self._operation("write", path, size_bytes, steps, until_ns, purpose=purpose)
