@@ -1,55 +1,25 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: machine-loss
-question: Two machines die under a job, one of them for good. What runs again, and how much later is the job done?
-description: >-
-  Instances that ran there are run elsewhere when the FuxiMaster has missed the machines' heartbeats for long enough;
-  so are those whose output was only there and is still needed.
-seed: 42
-duration: 10m
-sample_every: 2s
-
-cluster:
-  racks: 4
-  machines_per_rack: 5
-  machine: {cores: 8, memory: 32GiB, disks: 2, disk: hdd-2tb}
-  clients: {machines: 2}
-
+question: Two machines die under a sort. What is read and shuffled again, and how much later is the job done?
+description: Input, shuffle and output rates with and without killed workers, after Dean and Ghemawat, OSDI 2004, figure 3.
+duration: 70s
+cluster: {racks: 4, machines_per_rack: 5, machine: {cores: 2, disks: 2, nic: 1Gbit/s}}
+pangu: {dataset: {bytes: 10GiB}}
 fuxi: {}
-
 load:
   - kind: fuxi-jobs
-    name: etl
     clients: 1
     limit: 1
     jobs:
-      - name: sort
-        tasks:
-          scan:
-            instances: 400
-            time: {kind: uniform, low: 20s, high: 40s}
-            resources: {cpu: 1, memory: 2GiB}
-            output: {bytes: 20MB}
-          join:
-            instances: 100
-            after: scan
-            time: {kind: uniform, low: 20s, high: 40s}
-            resources: {cpu: 1, memory: 2GiB}
-            output: {bytes: 20MB}
-          report:
-            instances: 10
-            after: join
-            time: 20s
-            resources: {cpu: 1, memory: 2GiB}
-
-faults:
-  - {kind: machine-crash, at: 1m, duration: 2m, target: {machine: r1/m4}}
-  - {kind: machine-loss, at: 2m, target: {machine: r2/m4}}
-
+      - kind: mapreduce
+        name: sort
+        streaming: true
+        map: {input: {files: /dataset/*, split: 64MiB}, rate: 32MB/s, resources: {cpu: 1}, output: {ratio: 1}}
+        reduce: {instances: 20, rate: 50MB/s, resources: {cpu: 1}, output: {to: pangu, ratio: 1}}
+variants:
+  normal: {}
+  killed: {faults: [{kind: machine-crash, at: 15s, duration: 10s, target: {machine: "r[23]/m4", mode: all}}]}
+show: [fuxi.job_completion_s.max, fuxi.reruns_count]
 expect:
-  - fuxi.machines_lost_count == 2
   - fuxi.jobs_finished_count == 1
-  # What ran on the dead machines, and what had left its output there.
-  - fuxi.reruns_count > 0
-  - fuxi.reruns_count < 60
-  - fuxi.jobs_unaccounted_count == 0
-  - fuxi.job_completion_s.max < 6m
+  - fuxi.reruns_count <= 16  # Two machines of 20 hold the output of a tenth of the 160 maps.
