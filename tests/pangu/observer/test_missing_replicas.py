@@ -28,10 +28,10 @@ SERVER = "target: {machine: r2/m0, role: pangu.chunkserver}"
 )
 def test_the_replicas_of_a_server_that_does_not_serve_are_missing_but_not_lost(model: str, fault: str):
     result = build(load_text(THREE, overrides=[f"pangu.model={model}", f"faults=[{{at: 20500ms, {fault}}}]"])).run()
-    chunks = dict.fromkeys(result.tables.column("pangu.redundancy", "time_s").tolist(), 0)
-    for time_s, missing, count in result.tables.rows("pangu.redundancy", "time_s", "missing", "chunks"):
-        chunks[time_s] += count * (missing > 0)
-    assert chunks == {time_s: 16 * (time_s > 20.5) for time_s in chunks}
+    samples = result.tables.columns("pangu.redundancy")
+    for time_s in set(samples["time_s"].tolist()):
+        is_short = (samples["time_s"] == time_s) & (samples["missing"] > 0)
+        assert samples["chunks"][is_short].sum() == 16 * (time_s > 20.5)
     metrics = result.metrics
     assert metrics["pangu.time_at_risk_s"] == pytest.approx(39.5)
     assert metrics["pangu.under_replicated_chunks_count"] == metrics["pangu.replicas_missing_count"] == 16
