@@ -161,7 +161,7 @@ class Scheduler:
         """Return whether a lane has a running copy that is not just waiting to fail."""
         return bool(self.lanes[lane].active and len(self._list_transferring(lane)))
 
-    def _list_transferring(self, lane: int) -> Ints:
+    def _list_transferring(self, lane: int) -> Numbers:
         rows = self.copies.heap_rows[: self.running_count]
         running = self.copies.running
         return rows[(running["lane"][rows] == lane) & (running["phase"][rows] != FAILING)]
