@@ -88,10 +88,10 @@ def measure(
         if span_s <= 0 and not len(rows):
             results.append(None)
             continue
-        own = _take(requests, rows, load)
+        own, chosen = _take(requests, rows, load)
         del rows  # Arrays of millions of requests are released as soon as possible.
-        stats = _summarize(own, float(np.sum(counts.answers[indices])) / span_s if span_s > 0 else 0.0)
-        if span_s > 0 and stats.open and _has_backlog(own):
+        stats = _summarize(own, chosen, float(np.sum(counts.answers[indices])) / span_s if span_s > 0 else 0.0)
+        if span_s > 0 and stats.open and _has_backlog(own, chosen):
             stats = replace(stats, offered_per_s=float(np.sum(counts.arrivals[indices])) / span_s)
         results.append(stats)
     return tuple(results)
@@ -147,9 +147,16 @@ def _find_active_s(requests: LoadRequests) -> tuple[float, float]:
     return round(float(np.min(requests.start_s - requests.spread_s)), 9), last_s
 
 
-def _take(requests: LoadRequests, rows: Column, load: str) -> LoadRequests:
-    """Return some requests of one load, so that the cost of a group does not depend on the requests outside it."""
-    return LoadRequests(
+def _take(requests: LoadRequests, rows: Column, load: str) -> tuple[LoadRequests, Column]:
+    """Return requests of one load, and a mask of ``rows`` among them.
+
+    Few rows are copied, so that their cost does not depend on the other requests. Many are not, which saves memory.
+    """
+    if 4 * len(rows) > len(requests.start_s):
+        chosen = np.zeros(len(requests.start_s), dtype=np.bool_)
+        chosen[rows] = True
+        return requests, chosen
+    own = LoadRequests(
         tables=requests.tables,
         facts={},
         labels={"load": np.broadcast_to(np.array(load, dtype=object), len(rows))},
@@ -159,19 +166,20 @@ def _take(requests: LoadRequests, rows: Column, load: str) -> LoadRequests:
         in_flight=requests.in_flight[rows],
         weight=None if requests.weight is None else requests.weight[rows],
     )
+    return own, np.ones(len(rows), dtype=np.bool_)
 
 
-def _has_backlog(requests: LoadRequests) -> bool:
+def _has_backlog(requests: LoadRequests, chosen: Column) -> bool:
     """Return whether the open requests of an open load are more than the platform keeps up with."""
     if requests.tables.are_closed(requests.load[:1]).any():
         return False
-    answered = requests.answered
-    sample = Durations(requests.lasted_s(answered), recurring=requests.lasted_s(requests.in_flight))
+    answered = chosen & requests.answered
+    sample = Durations(requests.lasted_s(answered), recurring=requests.lasted_s(chosen & requests.in_flight))
     return sample.repeated(requests.weights(answered)).has_backlog
 
 
-def _summarize(requests: LoadRequests, rate_per_s: float) -> WindowStats:
-    sample = requests.latency(np.ones(len(requests.start_s), dtype=np.bool_))
+def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> WindowStats:
+    sample = requests.latency(chosen)
     if not sample:
         return WindowStats(rate_per_s, succeeded=0, errors=0, open=0, p50_s=None, p99_s=None, max_s=None)
     values = {
@@ -179,11 +187,11 @@ def _summarize(requests: LoadRequests, rate_per_s: float) -> WindowStats:
         "p99_s": sample.quantile(0.99),
         "max_s": sample.longest(),
     }
-    waiting_s = requests.lasted_s(requests.in_flight)
+    waiting_s = requests.lasted_s(chosen & requests.in_flight)
     return WindowStats(
         rate_per_s=rate_per_s,
         succeeded=sample.ended_count,
-        errors=requests.count(requests.failed),
+        errors=requests.count(chosen & requests.failed),
         open=len(waiting_s),
         p50_s=float(values["p50_s"]),
         p99_s=float(values["p99_s"]),
