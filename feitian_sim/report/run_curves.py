@@ -167,19 +167,13 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
     cuts_s = np.unique(np.concatenate([*windows.values(), [run.warmup_s]])).tolist()
     for load, kinds, requests in collect_loads(run, request_kinds, cuts_s):
         count = requests.count(np.ones_like(requests.failed))
-        progress = rows(run.columns("pangu.progress"), load=load)
-        is_of_pangu = _OPERATION in kinds or len(progress.get("time_s", ())) > 0
+        is_of_pangu = _OPERATION in kinds or run.count("pangu.progress", load=load) > 0
         if is_of_pangu or (kinds and count > 1):
             curves.loads.append(load)
         own = next(edges_s for needed, edges_s in windows.items() if count >= needed)
-        answered = requests.count_rejections_as_failures().answered
-        ended = counts(requests.end_s[answered], own, None if requests.weight is None else requests.weights(answered))
-        curves.request_rates[load] = step_series(own, [ended / np.diff(own)])
+        curves.request_rates[load] = _trace_answers(requests, own)
         if _OPERATION in kinds or not kinds:
-            aligned = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
-            done = rows(with_bins(run, aligned).columns(_OPERATION), load=load, ok=True)
-            moved = step_series(aligned, [operation_rate(run, done, progress, aligned)])
-            curves.byte_rates[load] = add_sampling_error(moved, done, "size_bytes")
+            curves.byte_rates[load] = _trace_bytes(run, load)
         (stats,) = measure(requests, [Segment(start_s=run.warmup_s, end_s=run.duration_s)], [[0]])
         if stats is not None:
             curves.achieved_per_s[load] = stats.rate_per_s
@@ -187,10 +181,24 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
             _add_latencies(curves, run, load, requests)
 
 
+def _trace_answers(requests: LoadRequests, windows: Floats) -> Series:
+    answered = requests.count_rejections_as_failures().answered
+    ended = counts(requests.end_s[answered], windows, None if requests.weight is None else requests.weights(answered))
+    return step_series(windows, [ended / np.diff(windows)])
+
+
+def _trace_bytes(run: Tables, load: str) -> Series:
+    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+    done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
+    moved = operation_rate(run, done, rows(run.columns("pangu.progress"), load=load), windows)
+    return add_sampling_error(step_series(windows, [moved]), done, "size_bytes")
+
+
 def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequests) -> None:
     simulated = run.total(_OPERATION + BIN_SUFFIX, "simulated", load=load)
     if (durations := requests.latency(requests.open_end_s >= run.warmup_s)) is not None:
         curves.latencies[load] = Quantiles.of(durations, simulated)
+    del durations  # Arrays of millions of requests are released as soon as possible.
     count = int(simulated or len(requests.end_s)) // _PERCENTILE_REQUESTS
     windows = _divide_run(run, min(max(count, _MIN_PERCENTILE_WINDOWS), _RATE_WINDOWS))
     if simulated:
@@ -199,7 +207,7 @@ def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequ
     else:
         sample = LatencySample.of(requests)
     failed = counts(sample.end_s[sample.failed], windows, sample.weights[sample.failed])
-    failed_ratios = failed / np.maximum(counts(sample.end_s, windows, sample.weights), 1)
+    failed_ratios = failed / np.maximum(counts(sample.end_s, windows, sample.weights if simulated else None), 1)
     for percent in PERCENTS:
         series = trace_percentile(sample, windows, percent)
         if np.isfinite(series.y).any():

@@ -113,8 +113,8 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         (
             (_SMALL, _PAUSE, _IMPATIENT),
             latency_samples,
-            "classify_requests",
-            lambda masks: (masks[0], masks[1] & False),
+            "_count_failures_as_slowest",
+            lambda sample: sample._replace(latency_s=np.where(sample.failed, 1e-3, sample.latency_s)),
             "leaves out failed",
         ),
         ((_SMALL, _PAUSE, _IMPATIENT), goodput, "counts", np.flip, "differs from the requests that ended"),
