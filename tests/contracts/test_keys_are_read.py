@@ -29,8 +29,9 @@ RECORDED = (
     "check/monitoring", "check/operations", "check/services", "fuxi/quota-and-preemption", "fuxi/wordcount",
     "nuwa/leader-failover", "overload/cures", "services/ecs-live-migration", "shennong/diagnosis",
 )  # fmt: skip
-#: Settings that make some of them shorter still, without losing a key.
-SHORTER = {"nuwa/leader-failover": ("duration=4s", "sample_every=2s", "faults[0].at=1s")}
+#: Settings that make some of them shorter still, or reach further keys.
+_OPEN_NUWA_LOAD = "load=[{kind: nuwa, ratios: {get: 2, put: 2, create: 1}, arrival: {kind: poisson, rate: 50/s}}]"
+SHORTER = {"nuwa/leader-failover": ("duration=4s", "sample_every=2s", "faults[0].at=1s", _OPEN_NUWA_LOAD)}
 #: The keys that those runs do not read although they use the model. Add one only with a test of its effect.
 NOT_REACHED = {
     # Read by commands, or when a scenario is loaded.
