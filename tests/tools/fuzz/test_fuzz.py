@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.answer.phases import fault_windows
+from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
