@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import pandas as pd
 
-from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.place.place import Place, read_variants
 from feitian_sim.experiments.planning import find
@@ -100,7 +100,7 @@ class Results(_Plotted, reader.Results):
 
     @cached_property
     def _findings(self) -> Answer:
-        return Answer.from_document(self._summary.get("answer", {}))
+        return read_answer(self._summary, self.directory)
 
     @property
     def _summary(self) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import withhold_copy_times
 from feitian_sim.experiments.results.confinement import check_tree, confined
@@ -63,10 +63,7 @@ class RunData:
     @cached_property
     def answer(self) -> Answer:
         """The run's stored findings: incident timeline, workload results, bottlenecks and headline metrics."""
-        try:
-            return Answer.from_document(self._summary.get("answer", {}))
-        except ValueError:
-            raise EnvironmentFailure(f"{self.folder}/summary.json is damaged: run the scenario again") from None
+        return read_answer(self._summary, self.folder)
 
     @cached_property
     def scenario_text(self) -> str:

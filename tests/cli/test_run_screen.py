@@ -118,7 +118,9 @@ def test_hundreds_of_faults_are_counted(tmp_path: Path) -> None:
     assert any(line.startswith(f"machine-crash: {count} times, first at") for line in lines)
     assert sum(line.startswith("web ") for line in lines) == 1
     assert len(results.segments) >= 2 * count - 1
-    assert len(json.dumps(results.document["answer"])) < 250 * count
+    assert len(json.dumps(results.document["answer"])) < 5000
+    assert len(feitian_sim.load(results.directory).triggers) == count
+    assert "timeline.json" in results.manifest["files"]
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -14,7 +15,10 @@ from feitian_sim.experiments.answer.goals import main_values, value_names
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
+from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
+from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.incident import Timeline, divide
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
@@ -25,6 +29,9 @@ from feitian_sim.scenario.platform.requests import requests_of
 
 #: With more segments, a report counts the triggers by kind, and has one row for each load.
 MAX_SEGMENTS = 16
+#: A timeline with more triggers and periods is stored in a file of its own, so that summary.json stays small.
+_MAX_INLINE_ENTRIES = 100
+TIMELINE_FILE = "timeline.json"
 _MAX_HEADLINES = 4
 #: A run states it among its conditions, not among its results.
 _FILL = "pangu.fill_ratio"
@@ -84,6 +91,26 @@ class Answer:
         if len(segments) <= MAX_SEGMENTS and lengths - {len(segments)}:
             raise ValueError("the statistics of a load do not match the segments")
         return replace(answer, timeline=replace(timeline, segments=segments))
+
+
+def store_answer(answer: Answer, folder: Path) -> dict[str, Any]:
+    """Return the ``answer`` entry of summary.json. A long timeline is written into ``folder``, and only named there."""
+    document = answer.document()
+    if len(answer.timeline.triggers) + len(answer.timeline.periods) > _MAX_INLINE_ENTRIES:
+        write_json(folder / TIMELINE_FILE, document["timeline"])
+        document["timeline"] = TIMELINE_FILE
+    return document
+
+
+def read_answer(summary: Mapping[str, Any], folder: Path) -> Answer:
+    """Return the findings of the summary.json of ``folder``. Raises EnvironmentFailure if they are damaged."""
+    try:
+        document = dict(summary.get("answer", {}))
+        if document.get("timeline") == TIMELINE_FILE:
+            document["timeline"] = json.loads(child(folder, TIMELINE_FILE).read_bytes())
+        return Answer.from_document(document)
+    except (OSError, ValueError, TypeError):
+        raise EnvironmentFailure(f"{folder}/summary.json is damaged: run the scenario again") from None
 
 
 def answer_of(

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import ClassVar, Literal
 
-from feitian_sim.experiments.answer.answer import Answer, answer_of
+from feitian_sim.experiments.answer.answer import TIMELINE_FILE, Answer, answer_of, store_answer
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import confined, remove
 from feitian_sim.experiments.results.manifest import RunRecord, total_digest
@@ -44,6 +44,7 @@ class Run(StudyKind):
 
     name: ClassVar[str] = "run"
     report: ClassVar[str] = "feitian_sim.report.kinds.run:build_report"
+    other_files: ClassVar[tuple[str, ...]] = (*StudyKind.other_files, TIMELINE_FILE)
 
     #: What is stored of the events of each run, for ``feitian diff``.
     events: Literal["", "checkpoints", "lines"] = ""
@@ -110,7 +111,7 @@ def _write_results(
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
     answer = answer_of(loaded, first, stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
     answer = replace(answer, violated_run=number)
-    document = summary.document(summaries.definitions_of(metrics)) | {"answer": answer.document()}
+    document = summary.document(summaries.definitions_of(metrics)) | {"answer": store_answer(answer, context.folder)}
     summaries.write_csv(context.folder / "summary.csv", records, summaries.units_of(metrics))
     write_json(context.folder / Run.document_file, document)
     return StudyResult(
