@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import combinations, product
+from itertools import chain, combinations, product
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
@@ -12,6 +12,9 @@ from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, SECTIONS, VARIANT
 from feitian_sim.scenario.source.overrides import key_path, list_set_paths, split
+
+#: A study reads these keys once, for all its variants.
+_STUDY_KEYS = ("expect", "show")
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,10 +46,14 @@ def list_assignments(scenario: Scenario, key: str, values: Sequence[str]) -> lis
 
 
 def check_overlaps(scenario: Scenario, axes: Mapping[str, Sequence[str]]) -> None:
-    """Raise ScenarioError if a condition sets a varied key, or if an axis overwrites what an earlier one sets."""
-    if len(axes) < 2:
-        return
+    """Raise ScenarioError if a condition sets a varied key, or if an axis overwrites another or a key of the study."""
     assignments = {key: list_assignments(scenario, key, values) for key, values in axes.items()}
+    for assignment in chain.from_iterable(assignments.values()):
+        if assignment.path[:1] and assignment.path[0] in _STUDY_KEYS:
+            raise ScenarioError(
+                f"{assignment.origin} sets {assignment.path[0]}, which holds for all variants of a study: move it to the "
+                "top of the file, and list a variant that is meant to miss an expectation under expected_failures"
+            )
     for earlier_key, later_key in combinations(axes, 2):
         has_condition = CONDITION in (earlier_key, later_key)
         for earlier, later in product(assignments[earlier_key], assignments[later_key]):

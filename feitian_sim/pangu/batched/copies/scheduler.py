@@ -164,7 +164,8 @@ class Scheduler:
     def _list_transferring(self, lane: int) -> Numbers:
         rows = self.copies.heap_rows[: self.running_count]
         running = self.copies.running
-        return rows[(running["lane"][rows] == lane) & (running["phase"][rows] != FAILING)]
+        transferring: Numbers = rows[(running["lane"][rows] == lane) & (running["phase"][rows] != FAILING)]
+        return transferring
 
     def estimate_repair_ns(self) -> float:
         """Return how long the open repairs will take at the speed of the running ones; 0 if none is transferring."""

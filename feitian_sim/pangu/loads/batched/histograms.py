@@ -152,7 +152,8 @@ class Histograms:
         """Round so that the errors do not add up."""
         totals = self._rounding[number, outcome] + np.cumsum(weights)
         self._rounding[number, outcome] = totals[-1] % 1.0
-        return np.diff(np.floor(totals), prepend=0.0).astype(np.int64)
+        counts: Ints = np.diff(np.floor(totals), prepend=0.0).astype(np.int64)
+        return counts
 
     def _emit_bins(self, number: int, outcome: int, bins: list[list[int]]) -> None:
         emit = self._sim.emit
