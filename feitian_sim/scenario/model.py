@@ -6,10 +6,11 @@ for the built-in subsystems; :func:`scenario_model` adds fields for any other su
 
 from __future__ import annotations
 
+import re
 from functools import cache
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal
 
-from pydantic import Field, create_model, field_validator
+from pydantic import BeforeValidator, Field, create_model, field_validator
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.subsystem import ZHONGKUI
@@ -64,7 +65,17 @@ else:
     RdsConfig = placeholder(lambda: RDS.config)
     ShennongConfig = placeholder(lambda: SHENNONG.config)
 
-_FragmentName = Annotated[str, Field(pattern=r"^\w(.*\S)?$")]
+_FRAGMENT_PATTERN = r"^\w(.*\S)?$"
+
+
+def _check_fragment_name(name: object) -> object:
+    """Explain the pattern of the name of a variant or a condition in words."""
+    if isinstance(name, str) and not re.match(_FRAGMENT_PATTERN, name):
+        raise ValueError(f"a name must start with a letter or a digit, and must not end with a space; found {name!r}")
+    return name
+
+
+_FragmentName = Annotated[str, Field(pattern=_FRAGMENT_PATTERN), BeforeValidator(_check_fragment_name)]
 
 
 class ExpectedFailure(StrictModel):

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from graphlib import CycleError, TopologicalSorter
 
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
 from feitian_sim.shennong.alarms import silencers
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.metric_catalogue import METRICS, list_unbatched
+from feitian_sim.shennong.rules.absence import AbsenceRule
 from feitian_sim.shennong.rules.rule import RuleOptions
 from feitian_sim.shennong.rules.threshold import ThresholdRule
 
@@ -117,6 +119,20 @@ def rules_can_fire(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*RULES_PATH, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
 
 
+def silences_outlast_sampling(scenario: LintContext) -> Iterator[Problem]:
+    """Warn of an absence rule whose limit is shorter than the normal time between two samples."""
+    config = scenario.config(ShennongConfig)
+    if config is None:
+        return
+    for place, rule in enumerate(valid_rules(scenario)):
+        if isinstance(rule, AbsenceRule) and rule.above is not None and rule.limits()[0] < config.inspect / SECOND:
+            message = (
+                f"a silence of {rule.above} is shorter than the time between samples, {format_duration(config.inspect)} "
+                "(shennong.inspect), so healthy machines can raise this alarm: raise the limit, or sample more often"
+            )
+            yield scenario.problem((*RULES_PATH, place, "above"), message)
+
+
 ERRORS: tuple[LintRule, ...] = (
     rules_have_samples,
     windows_have_whole_periods,
@@ -125,3 +141,4 @@ ERRORS: tuple[LintRule, ...] = (
     rules_can_fire,
     rules_are_fed,
 )
+WARNINGS: tuple[LintRule, ...] = (silences_outlast_sampling,)

@@ -10,6 +10,7 @@ SHENNONG = Subsystem(
     config="feitian_sim.shennong.config:ShennongConfig",
     description="The monitoring system.",
     lint="feitian_sim.shennong.lint:ERRORS",
+    warnings="feitian_sim.shennong.lint:WARNINGS",
     title="Shennong (monitoring)",
     build="feitian_sim.shennong.wiring:ShennongCell",
     invariants="feitian_sim.shennong.invariants:invariants",

@@ -306,6 +306,15 @@ def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_pa
     assert "lease=30s" in lease
 
 
+@pytest.mark.parametrize(
+    ("setting", "is_warned"), [("cluster={machine: {cores: 8}}", True), ("cluster.machine.cores=8", False)]
+)
+def test_a_sweep_warns_of_an_axis_that_a_larger_setting_fixes(queue, tmp_path, capsys, setting, is_warned):
+    settings = ["--set=sweep={cluster.machine.cores: [4, 16]}", f"--set={setting}", "--runs=1"]
+    assert invoke(["sweep", str(queue), *settings, "-q", "--no-figures", "-o", str(tmp_path / "out")]) == ExitCode.DONE
+    assert ("the sweep does not vary cluster.machine.cores" in capsys.readouterr().err) == is_warned
+
+
 def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue, tmp_path, capsys):
     folders = []
     for seed in (1, 2):

@@ -70,6 +70,7 @@ CASES = [
     ("load:\n", "load:\n  - ▸{kind: block-history, file_size: 10KiB}\n", "blocks of 4096 bytes do not divide a file"),
     ("name: corpus", "name: ▸Über Name", "does not fit: Names the results folder"),
     ("name: corpus", "name: ▸2026", "must be text; found 2026 (write '2026' in quotes)"),
+    ("seed: 1", "variants: {+2 racks: ▸{}}", "a name must start with a letter or a digit"),
     ("seed: 1", "seed: ▸-1", "must be at least 0; found -1"),
     ("seed: 1", "seed: ▸1.5", "must be a whole number; found 1.5"),
     ("seed: 1", "runs: ▸0", "must be at least 1; found 0"),

@@ -173,3 +173,9 @@ def test_a_rule_of_the_users_own(tmp_path: Path) -> None:
         file.write_text(mine.replace("Twice, factor: 3", wrong))
         with pytest.raises(ScenarioProblems, match=message):
             load(file)
+
+
+@pytest.mark.parametrize(("limit", "is_warned"), [("7s", True), ("10s", False)])
+def test_a_silence_shorter_than_the_sampling_interval_gets_a_warning(limit: str, is_warned: bool) -> None:
+    warnings = load_text(text().replace("above: 30s", f"above: {limit}")).warnings
+    assert any("healthy machines can raise this alarm" in warning.message for warning in warnings) == is_warned

@@ -80,3 +80,14 @@ def warn_of_unused_axes(
                 "or run all with `feitian compare FILE`"
             )
             yield create_warning(f"{section}-ignored", message)
+
+
+def warn_of_fixed_axes(
+    scenario: Scenario, overrides: Sequence[str], axes: Mapping[str, Sequence[str]]
+) -> Iterator[Diagnostic]:
+    """Yield a warning for each axis of the scenario's sweep that an override has fixed as a part of a larger value."""
+    named_paths = {split(override)[0] for override in overrides}
+    for key, values in scenario.sweep.items():
+        if len(values) > 1 and len(axes.get(key, ())) == 1 and key_path(key) not in named_paths:
+            message = f"the sweep does not vary {key}, because a value of --set includes it: to vary it, use --vary"
+            yield create_warning("sweep-fixed", message)
