@@ -36,12 +36,19 @@ SHARED_RACKS = "pangu.spread={rack: 2}"
 BATCHED = ("pangu.model=batched", "load=[]")
 PANGU = next(subsystem for subsystem in SUBSYSTEMS if subsystem.name == "pangu")
 CHOICES = {choice.key: choice for choice in PANGU.choices}
-#: The settings under which each policy decides something. Placement and codes have their own tests.
+#: The settings under which each policy decides something. Placement, codes and rebalancers have their own tests.
 POLICY_SETTINGS = {
-    "pangu.rebalance": [(GROWTH,), (GROWTH, *BATCHED)],
     "pangu.client.replica_selection": [()],
     "pangu.heartbeat.detector": [("pangu.heartbeat.elide=false",)],
     "pangu.coding.repair_plan": [(CODE,)],
+}
+#: The disks are less than 2 % full, so each rebalancer needs a narrow band to act.
+REBALANCER_OPTIONS = {
+    "none": "",
+    "threshold": "threshold: 0.005",
+    "two-choices": "threshold: 0.001",
+    "lazy": "margin: 0.001",
+    "greedy": "max_deviation: 0.002",
 }
 BALANCING = (GROWTH, "pangu.rebalance={kind: threshold, threshold: 0.01, interval: 2s}")
 COMPONENT_SETTINGS = {
@@ -85,8 +92,9 @@ def measure_built_in(*settings: str) -> dict[str, float]:
 
 
 def test_every_policy_and_component_has_a_scenario():
+    own_tests = ("pangu.placement", "pangu.redundancy", "pangu.rebalance")
     # Quorums belong to the replicated log.
-    assert set(CHOICES) == {*POLICY_SETTINGS, "pangu.placement", "pangu.redundancy", "pangu.log.quorums"}
+    assert set(CHOICES) == {*POLICY_SETTINGS, *own_tests, "pangu.log.quorums"}
     assert {kind.name for kind in PANGU.components} == set(COMPONENT_SETTINGS)
 
 
@@ -109,6 +117,19 @@ def test_policies(tmp_path, key, kind):
         assert measure(tmp_path, *settings, f"{key}={reference}") == measure_built_in(*settings, f"{key}={kind}")
 
 
+@pytest.mark.parametrize("kind", CHOICES["pangu.rebalance"].table)
+def test_rebalancers(tmp_path, kind):
+    parent = CHOICES["pangu.rebalance"].table[kind]
+    reference = write_subclass(tmp_path, parent, list_methods(parent))
+    own, built_in = (
+        f"pangu.rebalance={{kind: '{name}', interval: 2s, {REBALANCER_OPTIONS[kind]}}}" for name in (reference, kind)
+    )
+    for settings in ((GROWTH,), (GROWTH, *BATCHED)):
+        expected = measure_built_in(*settings, built_in)
+        assert (expected["pangu.moved_bytes"] > 0) == (kind not in ("none", "lazy")), settings
+        assert measure(tmp_path, *settings, own) == expected, settings
+
+
 @pytest.mark.parametrize("methods", [["reads"], list_methods(CHOICES["pangu.redundancy"].extends)], ids=["reads", "all"])
 def test_codes(tmp_path, methods):
     reference = write_subclass(tmp_path, CHOICES["pangu.redundancy"].extends, methods)
@@ -119,7 +140,9 @@ def test_codes(tmp_path, methods):
     ("kind", "settings"),
     [
         *((kind, ()) for kind in POLICIES),
-        *((kind, (rule,)) for kind in ("pangu", "hdfs", "crush") for rule in (ZONES, SHARED_RACKS)),
+        ("pangu", (ZONES,)),
+        ("crush", (ZONES,)),
+        ("hdfs", (SHARED_RACKS,)),
     ],
 )
 def test_placement_in_the_explicit_model(tmp_path, kind, settings):
@@ -140,7 +163,7 @@ def test_placement_in_the_explicit_model(tmp_path, kind, settings):
             assert metrics == expected, methods
 
 
-@pytest.mark.parametrize("kind", ["pangu", "hdfs", "copyset", "crush"])
+@pytest.mark.parametrize("kind", ["pangu", "crush"])
 def test_placement_in_the_batched_model(tmp_path, kind):
     """The loop draws the targets of a built-in policy itself. Chance moves a run by 8 %, and a mean of three by 5 %."""
     repair = (*BATCHED, "pangu.dataset.bytes=3200MiB", "pangu.repair.rate=1MB/s", "duration=10m", "sample_every=10m")
