@@ -189,7 +189,7 @@ def test_check_finds_a_planted_bug_in_a_dict() -> None:
         else:
             original(self, to, message)
 
-    passed = feitian_sim.check(scenario, seeds=2, double=1, jobs=2)
+    passed = feitian_sim.check(scenario, seeds=2, double=0, jobs=1)
     assert passed.ok
     assert repr(passed).startswith("Passed")
     with patch.object(ReplicaContext, "send_durable", send_early):

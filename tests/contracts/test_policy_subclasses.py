@@ -44,7 +44,14 @@ SETTINGS = {
     },
 }
 TABLES = {choice.key: choice.table for subsystem in SUBSYSTEMS for choice in subsystem.choices if choice.key in SETTINGS}
-CASES = [(key, kind, setting) for key, table in TABLES.items() for kind in table for setting in SETTINGS[key]]
+#: These differ in their groups, their rules and their use of the fill. The other placements have only the first setting.
+DISTINCT_PLACEMENTS = ("pangu", "hdfs", "copyset", "crush")
+CASES = [
+    (key, kind, setting)
+    for key, table in TABLES.items()
+    for kind in table
+    for setting in list(SETTINGS[key])[: None if kind in DISTINCT_PLACEMENTS else 1]
+]
 
 
 def write_subclass(folder: Path, parent: type, body: str = "pass") -> str:

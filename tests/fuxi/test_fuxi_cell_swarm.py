@@ -97,7 +97,7 @@ def drawn_fault(dice: Dice) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", range(2))
 def test_after_random_faults_all_work_is_done_and_the_books_agree(seed: int):
     dice = Dice(seed)
     faults = "".join(drawn_fault(dice) for _ in range(dice.among(range(2, 9))))

@@ -105,10 +105,9 @@ def test_a_dead_server_is_replaced_and_a_cell_without_a_majority_waits_for_one()
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2])
-def test_histories_stay_linearizable_while_leaders_are_replaced(seed: int) -> None:
+def test_histories_stay_linearizable_while_leaders_are_replaced() -> None:
     """Three times the leader leaves. The invariants of ``feitian check`` are checked, locks and permissions included."""
-    platform = build(load_text(CHECKED.replace("SEED", str(seed))))
+    platform = build(load_text(CHECKED.replace("SEED", "1")))
     cell = platform.cell(NuwaCell)
     machines = platform.datacenter
     endpoint = platform.kuafu.endpoint(

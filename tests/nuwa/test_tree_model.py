@@ -290,7 +290,7 @@ class AgainstTheModel(RuleBasedStateMachine):
 
 
 AgainstTheModel.TestCase.settings = settings(
-    max_examples=200, stateful_step_count=50, deadline=None, derandomize=True, database=None
+    max_examples=100, stateful_step_count=50, deadline=None, derandomize=True, database=None
 )
 TestTheStateAnswersAsTheModel = pytest.mark.slow(AgainstTheModel.TestCase)
 

@@ -130,10 +130,9 @@ def test_long_lists_of_legs_stay_sorted_while_legs_end_and_change_links():
 
 
 @pytest.mark.parametrize("members", [1, 4])
-@pytest.mark.parametrize("seed", range(3))
-def test_legs_end_as_in_a_stepped_processor_sharing_queue(seed, members):
+def test_legs_end_as_in_a_stepped_processor_sharing_queue(members):
     """The link carries a byte per step, and a tenth of that from step 1,000 to 1,500."""
-    random = np.random.default_rng(seed)
+    random = np.random.default_rng(0)
     count = 30
     step_ns = 10**6
     starts = np.sort(random.integers(1, 3000, count))

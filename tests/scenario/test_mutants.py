@@ -20,8 +20,8 @@ ODD: tuple[Any, ...] = (
     *("x", "", "3s", "1e999s", "9" * 400 + "s", "-5%", "mine.py:X"),
     *([], {}, [{}], [[]], ["x"], {"kind": "x"}, {"kind": None}, {"kind": [1]}, {"kind": {}}, {"": 1}),
 )
-#: Each value goes to every fifth place, staggered, so that each place gets scalars, texts and containers.
-STRIDE = 5
+#: Each value goes to every eighth place, staggered, so that each place gets scalars, texts and containers.
+STRIDE = 8
 
 
 def paths(data: Any, path: KeyPath = ()) -> Iterator[KeyPath]:

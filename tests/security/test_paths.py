@@ -38,8 +38,9 @@ CELL = """\
 name: cell
 duration: 1h
 cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}
-pangu: {chunk_size: 1GiB, dataset: {bytes: 4GiB, file_size: 1GiB}}
+pangu: {placement: crush, chunk_size: 1GiB, dataset: {bytes: 4GiB, file_size: 1GiB}}
 faults: [{kind: machine-loss, rate: 10%/year, replace_after: 3d, target: {role: pangu.chunkserver, mode: all}}]
+durability: {precision: 0.5, cycles: 200}
 """
 QUIET = ["-o", "out", "--no-figures", "-q"]
 AXIS = "cluster.machine.cores=1,2"
@@ -234,7 +235,8 @@ def damages(folder: Path) -> Iterator[tuple[list[Path], Callable[[Path], object]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", WRITERS)
+# The folder of a comparison has every file of a sweep.
+@pytest.mark.parametrize("kind", [kind for kind in WRITERS if kind != "sweep"])
 def test_damaged_files_are_not_internal_errors(site: Site, kind: str):
     folder = site.write(kind)
     for paths, damage in list(damages(folder)):

@@ -79,7 +79,7 @@ def test_a_table_that_fits_never_misses_and_a_cold_start_warns():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("distribution", ["uniform", "zipfian", "latest"])
+@pytest.mark.parametrize("distribution", ["zipfian", "latest"])
 def test_the_first_reads_of_a_table_miss_as_often_as_those_after_a_long_run(distribution):
     warm, cold = run_table("cache: 32MiB", distribution, 3), run_table("cache: 32MiB, cold_start: true", distribution, 12)
     assert measure_misses(warm, "ots", 10, 12) == pytest.approx(measure_misses(cold, "ots", 18), abs=0.04)

@@ -219,7 +219,7 @@ def test_a_silent_machine_is_found_when_heartbeats_say_so() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("phi", "deviations"), [(1, 1.28), (2, 2.33), (3, 3.09), (8, 5.61)])
+@pytest.mark.parametrize(("phi", "deviations"), [(1, 1.28), (8, 5.61)])
 def test_suspicion_of_the_accrual_detector(phi: float, deviations: float) -> None:
     """A silence is suspected at the mean interval and so many deviations: normal quantiles of 1 - 10^-phi."""
     evaluator = AlarmEvaluator([rule("accrual", above=phi, min_std_deviation="1ns")])

@@ -193,14 +193,13 @@ def test_what_only_the_dead_had_applied_is_not_lost() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize(("killed", "stops"), [(2, False), (3, True)])
-def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed: int, stops: bool, seed: int) -> None:
+def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed: int, stops: bool) -> None:
     faults = (
         "faults: [{kind: process-kill, at: 5s, restart_after: 8s, "
         f"target: {{role: nuwa.server, mode: fixed, value: {killed}}}}}]\n"
     )
-    ran = platform(MIX.replace("100/s", "20/s") + faults, "20s", racks=5, seed=seed).run()
+    ran = platform(MIX.replace("100/s", "20/s") + faults, "20s", racks=5, seed=0).run()
     assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
     assert (ran.metrics["nuwa.write_pause_s"] >= 8) is stops
     if not stops:

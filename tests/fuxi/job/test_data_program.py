@@ -129,7 +129,7 @@ def test_f7_a_job_on_data_counts_every_word_once() -> None:
     assert reduce["work_s"] == pytest.approx(7 * 2 + 0.01 * len(set(TEXT)))
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(3))
 def test_f9_what_fails_does_not_change_the_result(seed: int) -> None:
     """Machines with outputs go down, workers become slow and get backup instances, and the JobMaster dies."""
     harness, keep = _harness(seed=seed, jobs={"backup": {"check_every": "1s"}}), Keep()

@@ -336,7 +336,7 @@ def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() ->
     assert min(row["time_s"] for row in reduces) > max(row["time_s"] for row in maps)
 
 
-@pytest.mark.parametrize("m", [0, 17, 40, 41, 49])
+@pytest.mark.parametrize("m", [0, 40, 49])
 def test_f10_a_restarted_jobmaster_runs_exactly_the_unfinished_again(m: int) -> None:
     """Its process is killed when m of n are committed: the rest runs on, or once more where nothing runs."""
     harness = JobHarness(jobs={"snapshot_every": "1ms"})

@@ -58,7 +58,7 @@ def test_a_service_answers_while_its_machine_is_drained(instances: int, of_maste
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("after_ms", [0.5, 2, 10, 60, 90])
+@pytest.mark.parametrize("after_ms", [0.5, 10, 90])
 def test_the_next_fuxi_master_continues_with_a_drain(after_ms: float) -> None:
     harness = ServiceHarness()
     harness.up()

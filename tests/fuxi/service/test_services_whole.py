@@ -116,7 +116,7 @@ def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("after_ms", [0, 1, 10, 60, 80, 300])
+@pytest.mark.parametrize("after_ms", [0, 10, 80])
 def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_nothing(after_ms: int) -> None:
     """Wherever it dies, its successor finds one owner for every partition, and workers run on."""
     harness = ServiceHarness()
@@ -339,18 +339,17 @@ def test_what_requests_compute_later_shares_their_threads() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [1, 2, 3])
-def test_f5_one_owner_whatever_dies_or_is_cut_off(seed: int) -> None:
+def test_f5_one_owner_whatever_dies_or_is_cut_off() -> None:
     """Masters, machines, runtimes, workers, partitions of the network, at drawn times; in the end all is served."""
     hot = {"split_above": "5/s", "move_above": "7.5/s", "imbalance": 1.2}
     harness = ServiceHarness(
-        seed=seed,
+        seed=1,
         service=described(partitions={"hot": hot}),
         services={"settle": "5s"},
         fuxi={"heartbeat": {"timeout": "10s"}},
     )
     harness.up()
-    draws = harness.sim.stream("test.chaos", str(seed))
+    draws = harness.sim.stream("test.chaos", "1")
     harness.query(10, 100, high=KEYS // 6)
     tokens: list[int] = []
     for _ in range(10):

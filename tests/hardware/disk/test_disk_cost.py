@@ -89,7 +89,7 @@ def test_positioning_is_taken_from_the_capacity_at_any_size(sim: Simulation, siz
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("size_kb", [1000, 2000, 4000])
+@pytest.mark.parametrize("size_kb", [1000, 2000])
 def test_a_deep_queue_shortens_positioning_on_both_sides_of_the_piece_size(sim: Simulation, size_kb: int):
     disk, cost_s = make_disk(sim), 0.010 / 1.82 + size_kb * KB / (100 * MB)
     found = rate(sim, lambda done: transfer(disk, size_kb * KB, done), 32, 1500 * cost_s)

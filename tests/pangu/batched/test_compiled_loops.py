@@ -14,6 +14,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.shortfall import Refined
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 
@@ -22,14 +23,17 @@ pytestmark = pytest.mark.slow
 PACKAGE = Path(feitian_sim.__file__).parent
 READS = {"kind": "read", "read_size": "1MiB", "arrival": {"kind": "poisson", "rate": "1/s"}}
 WRITES = {"kind": "write", "file_size": "4MiB", "arrival": {"kind": "poisson", "rate": "0.2/s"}}
-CRASH = {"kind": "machine-crash", "at": "30s", "duration": "3m", "target": {"rack": "r2"}}
-LOSS = {"kind": "machine-loss", "at": "1m", "target": {"rack": "r1"}}
-DRAIN = {"kind": "machine-decommission", "at": "1m", "target": {"rack": "r5"}}
+CRASH = {"kind": "machine-crash", "at": "10s", "duration": "1m", "target": {"rack": "r2"}}
+LOSS = {"kind": "machine-loss", "at": "20s", "target": {"rack": "r1"}}
+DRAIN = {"kind": "machine-decommission", "at": "20s", "target": {"rack": "r5"}}
+#: With fewer rows, the run would be repeated without weights.
+WEIGHTED = {"redundancy": "rs-4-2", "max_pieces": 480, "dataset": {"bytes": "32GB", "file_size": "1GiB"}}
 RUN = """
 import json
 import sys
 from feitian_sim.kernel import compiled
 compiled.thread_time = lambda: 0.0  # Only the estimates count, so that the speed of this machine does not.
+from feitian_sim.kernel.shortfall import Refined
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 for scenario in sys.argv[1:]:
@@ -47,11 +51,11 @@ def make_scenario(pangu: dict[str, Any], racks: int = 8, **sections: Any) -> str
     cluster = {"racks": racks, "machines_per_rack": 1, "machine": {"disks": 2}}
     pangu = {
         "model": "batched",
-        "dataset": {"bytes": "100GB", "file_size": "1GiB"},
-        "heartbeat": {"timeout": "1m"},
+        "dataset": {"bytes": "16GB", "file_size": "1GiB"},
+        "heartbeat": {"timeout": "30s"},
         **pangu,
     }
-    defaults = {"name": "small", "duration": "10m", "sample_every": "10s", "load": [READS], "faults": [LOSS]}
+    defaults = {"name": "small", "duration": "3m", "sample_every": "30s", "load": [READS], "faults": [LOSS]}
     return json.dumps({**defaults, "cluster": cluster, "pangu": pangu, **sections})
 
 
@@ -63,8 +67,8 @@ SCENARIOS = {
     "code": make_scenario({"redundancy": "rs-4-2"}, load=[READS, WRITES], faults=[CRASH, LOSS]),
     "local-code": make_scenario({"redundancy": "lrc-6-2-2", "placement": "available-space"}, racks=12),
     "shared-servers": make_scenario({"redundancy": "rs-6-3"}),
-    "weighted": make_scenario({"redundancy": "rs-4-2", "max_pieces": 600}, load=[READS, WRITES], faults=[CRASH, LOSS]),
-    "explicit": make_scenario({"model": "explicit", "placement": "two-choices"}, duration="3m"),
+    "weighted": make_scenario(WEIGHTED, load=[READS, WRITES], faults=[CRASH, LOSS]),
+    "explicit": make_scenario({"model": "explicit", "placement": "two-choices"}, duration="1m"),
 }
 
 
@@ -97,6 +101,7 @@ def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: di
         result = build(load_text(fresh_run.scenario)).run()
     assert result.metrics["pangu.repaired_bytes"] == fresh_run.repaired_bytes > 0
     assert result.digest == fresh_run.digest
+    assert not result.tables.count(Refined.kind)
 
 
 def test_an_edit_to_an_inlined_function_changes_the_key_of_the_cache(tmp_path: Path) -> None:

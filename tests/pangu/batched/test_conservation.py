@@ -113,7 +113,7 @@ def test_rows_that_are_larger_than_a_disk_name_the_key_to_raise():
         run(SMALL, *PETABYTES, "pangu.max_pieces=100")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("slots", [(), ("pangu.repair.per_server=96",)], ids=["default-slots", "many-slots"])
 def test_rows_of_placement_groups_are_repaired_as_fast_as_single_chunks(slots):
     def measure_mean_s(*settings: str) -> float:

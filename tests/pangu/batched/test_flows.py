@@ -76,9 +76,12 @@ CASES: dict[str, tuple[Any, ...]] = {
     "small-writes": ([make_load("write", "64KiB", 50)], {"machine": {"disks": 12}}, "12s", [], 1),
     "writes-during-a-pause": ([make_load("write", "1MiB", 10)], {"machine": {"disks": 4}}, "25s", [PAUSE], 1),
 }
+QUICK_CASES = ("small-writes", "writes-during-a-pause")
 
 
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize(
+    "case", [case if case in QUICK_CASES else pytest.param(case, marks=pytest.mark.release) for case in CASES]
+)
 def test_latency_agrees_with_the_explicit_model(case):
     load, cluster, duration, faults, seeds = CASES[case]
     explicit, batched = pooled = [list[float](), list[float]()]

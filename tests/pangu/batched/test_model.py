@@ -65,6 +65,7 @@ TIMES = (
 
 
 #: Keys of ``pangu``, and other sections.
+RELEASE = pytest.mark.release
 REPAIRS = {
     "default": ({}, {}),
     "delayed-cells": ({"placement": "cell", "repair": {"delay": "2m", "order": "fifo"}}, {}),
@@ -85,10 +86,11 @@ REPAIRS = {
 @pytest.mark.parametrize(
     ("case", "limits", "tolerance"),
     [
-        *(pytest.param(case, GFS, 0.04, id=f"gfs-{case}") for case in ("delayed-cells", "two-machines", "reed-solomon")),
+        pytest.param("two-machines", GFS, 0.04, id="gfs-two-machines"),
+        *(pytest.param(case, GFS, 0.04, id=f"gfs-{case}", marks=RELEASE) for case in ("delayed-cells", "reed-solomon")),
         # Here copies share disks, which the batched model does less exactly.
-        *(pytest.param(case, {}, 0.1, id=f"default-{case}") for case in ("mixed-machines", "spread-rule")),
-        pytest.param("default", FEW_SLOTS, 0.03, id="few-slots-default"),
+        *(pytest.param(case, {}, 0.1, id=f"default-{case}", marks=RELEASE) for case in ("mixed-machines", "spread-rule")),
+        pytest.param("default", FEW_SLOTS, 0.03, id="few-slots-default", marks=RELEASE),
     ],
 )
 def test_batches_repair_what_single_clones_do_in_the_same_time(case, limits, tolerance):
@@ -131,7 +133,7 @@ def test_every_missing_piece_of_a_chunk_counts_from_the_detection(pangu, delay_s
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("scheme", ["replicas-3", "rs-4-2"])
+@pytest.mark.parametrize("scheme", ["replicas-3", pytest.param("rs-4-2", marks=RELEASE)])
 def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(scheme):
     cluster = {"racks": 9, "machines_per_rack": 4, "zones": 3, "machine": {"disks": 2}}
     loss = {"kind": "machine-loss", "at": "1m", "replace_after": "1h", "target": {"zone": "z2", "mode": "all"}}
@@ -159,7 +161,7 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_where_links_limit_repair_the_times_differ_by_what_is_documented():
     cluster = {**HUNDRED, "network": {"kind": "tree", "uplink": "1Gbit/s"}}
     pairs = [both({}, cluster=cluster, faults=[LOSS], duration="30m", seed=seed) for seed in (1, 2, 3)]
@@ -180,7 +182,7 @@ def test_both_models_meet_the_same_failures_and_find_the_same_damage():
         assert one["time_s"] == pytest.approx(other["time_s"], abs=1)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_drain_moves_the_same_replicas_in_the_same_time():
     leave = {"kind": "machine-decommission", "at": "1m", "target": {"machine": ["r4/m5", "r4/m6"]}}
     explicit, batched = (ran.metrics for ran in both({"drain": {"per_cluster": 20}}, operations=[leave], duration="20m"))

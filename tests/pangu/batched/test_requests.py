@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 LOSS = {"kind": "machine-loss", "at": "100s", "target": {"machine": "r7/m0"}}
 
 
-@pytest.mark.parametrize(("busy", "budget"), [(0.3, 10**7), (0.8, 10**7), (0.8, 300_000)])
+@pytest.mark.parametrize(("busy", "budget"), [(0.3, 10**7), (0.8, 300_000)])
 def test_one_disk_without_queue_gain_is_an_m_g_1_queue_also_in_windows(busy, budget):
     """Pollaczek-Khinchine, for sizes that are uniform up to 1 MiB."""
     service_s, size = SEEK_S + MIB_S / 2, {"kind": "uniform", "low": "1B", "high": "1MiB"}

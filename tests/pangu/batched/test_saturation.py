@@ -47,6 +47,7 @@ def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
     assert repair_bytes_per_s == pytest.approx((1 - readers_ratio) * 500e6, rel=0.15)
 
 
+@pytest.mark.release
 def test_backfills_beside_writes_take_as_long_in_both_models():
     delay_s = 30
     explicit_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=explicit") - delay_s
@@ -84,6 +85,7 @@ def test_cached_locations_send_readers_to_dead_servers_during_the_repair():
     assert expired.metrics["pangu.read_latency_s.p99"] < 2
 
 
+@pytest.mark.release
 def test_weights_do_not_change_the_rise_of_latency_during_repair():
     case = "weighted-rows-raise-repair-latency"
     before_s = run(case, "faults=[]", "duration=1m").metrics["pangu.read_latency_s.p99"]

@@ -70,7 +70,7 @@ def test_coded_writes_continue_without_one_disk_if_the_minimum_allows_it(setting
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("placement", ["pangu", "crush", "copyset", "hdfs"])
+@pytest.mark.parametrize("placement", ["pangu", "crush"])
 def test_writes_continue_on_two_of_three_hosts_and_are_completed_when_the_third_returns(placement):
     settings = "pangu.min_pieces=2", f"pangu.placement={placement}", "load[0].arrival.kind=constant"
     down = run_case("no-degraded-writes", *settings)

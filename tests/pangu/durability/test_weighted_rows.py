@@ -59,7 +59,12 @@ def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, fl
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("placement", "redundancy"), [("crush", "replicas-3"), ("pangu", "rs-4-2"), ("copyset", "replicas-3")]
+    ("placement", "redundancy"),
+    [
+        ("copyset", "replicas-3"),
+        pytest.param("crush", "replicas-3", marks=pytest.mark.release),
+        pytest.param("pangu", "rs-4-2", marks=pytest.mark.release),
+    ],
 )
 def test_weighted_rows_give_the_durability_of_single_chunks(placement: str, redundancy: str):
     # With its balancer, crush has an open finding: see docs/explanation/accuracy.md.

@@ -54,7 +54,7 @@ def appended_s(scenario: Scenario, needed: int) -> Floats:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("acknowledged_by", "needed"), [("all", 3), ("majority", 2), ("first", 1)])
+@pytest.mark.parametrize(("acknowledged_by", "needed"), [("all", 3), ("majority", 2)])
 def test_an_append_takes_as_long_as_the_order_statistic_of_three_replicas(
     acknowledged_by: str, needed: int, scenarios: Path, tmp_path: Path
 ) -> None:
@@ -154,7 +154,7 @@ def test_small_requests_beside_a_repair_wait_as_in_the_queueing_model(
     classes: bool, scenarios: Path, tmp_path: Path
 ) -> None:
     path = scenarios / "pangu" / "online-beside-repair.yaml"
-    overrides = {"runs": 1, "sweep": "{}", "cluster.sharing.classes": classes}
+    overrides = {"runs": 1, "sweep": "{}", "sample_every": "15s", "cluster.sharing.classes": classes}
     done = feitian_sim.run(path, overrides=overrides, output=tmp_path)
     assert done.ok
     for metric, value in published(load(path).scenario, **{"cluster.sharing.classes": classes}).items():

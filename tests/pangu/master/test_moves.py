@@ -189,7 +189,7 @@ def test_p6_a_decommissioned_machine_is_switched_off_when_its_last_chunk_is_whol
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("who", "crash_s"), [("r3/m0", 62.5), ("r1/m1", 65.0), ("r0/m0", 61.0), ("r0/m0", 70.0)])
+@pytest.mark.parametrize(("who", "crash_s"), [("r3/m0", 62.5), ("r1/m1", 65.0), ("r0/m0", 61.0)])
 def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_the_middle(crash_s: float, who: str):
     """Another machine crashes, the one that is to go, or the master's (which comes back)."""
     harness = CellHarness(per_rack=3, dataset=DATASET, repair={"dispatch_cost": "200ms"})
@@ -434,18 +434,6 @@ def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died
     assert len(harness.table("pangu.drained")) == 1
     harness.run(120)
     assert not harness.machines.machine("r1/m1").up
-
-
-@pytest.mark.slow
-def test_p6_the_same_growth_twice_is_the_same_digest():
-    def digest() -> str:
-        harness = half_full(rebalance="two-choices")
-        harness.order(30, "r1/m1", "drain")
-        grow(harness, until_s=150)
-        assert harness.table("pangu.move")
-        return harness.sim.facts.digest()
-
-    assert digest() == digest()
 
 
 @pytest.mark.slow

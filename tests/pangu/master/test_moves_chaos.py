@@ -61,7 +61,8 @@ def stormy(seed: int, kind: str) -> CellHarness:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", REBALANCERS)
+# One rebalancer that moves chunks, and one that only steers new replicas.
+@pytest.mark.parametrize("kind", ["greedy", "lazy"])
 def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
     harness = stormy(list(REBALANCERS).index(kind) + 1, kind)
     acknowledged_files = harness.cell.truth.acknowledged_files()

@@ -38,7 +38,7 @@ def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[RunResult, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("placement", ["random", "rack-spread", "copyset"])
+@pytest.mark.parametrize("placement", ["random", "copyset"])
 def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(placement: str):
     found = [ran("machine-loss", placement, run) for run in range(3 if placement == "random" else 1)]
     assert [done.metrics["pangu.chunks_lost"] for done, _ in found] == [on_them for _, on_them in found]

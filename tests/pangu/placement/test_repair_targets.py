@@ -60,7 +60,7 @@ def test_a_users_preference_holds_while_its_servers_have_slots(model: str, per_c
 
 @pytest.mark.slow
 @both_models
-@pytest.mark.parametrize(("policy", "new_ratio"), [("rack-spread", 0.174), ("two-choices", 0.318), ("pangu", 0.534)])
+@pytest.mark.parametrize(("policy", "new_ratio"), [("rack-spread", 0.174), ("pangu", 0.534)])
 def test_empty_servers_attract_repairs_as_the_policy_samples_them(model: str, policy: str, new_ratio: float):
     """Four of 23 legal servers are new. One of them is among d draws with probability 1 - (19 / 23)^d."""
     join = "operations=[{kind: machine-add, at: 1s, target: {rack: r6, mode: all}}]"

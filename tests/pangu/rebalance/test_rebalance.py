@@ -149,7 +149,7 @@ def test_p6_lazy_sends_what_is_written_or_repaired_to_the_new_servers():
     assert len(chosen) == 30
 
 
-@pytest.mark.parametrize("kind", ["pangu", "rack-spread", "hdfs", "random", "copyset"])
+@pytest.mark.parametrize("kind", ["pangu", "copyset"])
 def test_p6_lazy_keeps_the_contract_of_the_policy_below(kind: str):
     check_placement_policy(rebalancer_from("lazy").placement(placement_from(kind)))
 

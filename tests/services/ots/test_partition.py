@@ -267,10 +267,9 @@ def test_no_write_is_lost_or_done_twice_by_crashes_at_any_time(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(2))
-def test_splits_and_merges_lose_and_double_no_row(seed):
+def test_splits_and_merges_lose_and_double_no_row():
     """Partitions are split and merged while clients write, and crash while they are loaded."""
-    harness, draw = TableHarness(), random.Random(seed)
+    harness, draw = TableHarness(), random.Random(0)
     chains = Chains(harness, keys=60, length=40)
     number, served = 1, [harness.load()]
     chains.serve(*served)

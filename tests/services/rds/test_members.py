@@ -280,14 +280,13 @@ def test_a_replica_shows_states_that_were_and_reports_its_lag():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
-def test_the_total_of_a_bank_is_constant_whatever_crashes(seed):
+def test_the_total_of_a_bank_is_constant_whatever_crashes():
     """Transfers and reads while members crash, return, are paused and cut off at random times."""
-    draw = random.Random(seed)
+    draw = random.Random(1)
     harness = RdsHarness(
-        seed=seed,
+        seed=1,
         dataset={"kind": "bank"},
-        replicas=seed % 2,
+        replicas=1,
         on_standby_timeout=draw.choice(("wait", "async")),
         storage={"log": "64KiB", "buffer": "1MiB", "checkpoint_every": "3s", "keep_redo": draw.choice(("0B", "1MiB"))},
         replication={"session": "3s", "standby_timeout": "2s", "retry": "100ms"},

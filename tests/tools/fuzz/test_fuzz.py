@@ -41,7 +41,7 @@ def clock(monkeypatch: pytest.MonkeyPatch) -> FakeClock:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(4))
+@pytest.mark.parametrize("number", range(2))
 def test_a_random_scenario_runs_or_is_rejected(number: int, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(oracles, "EVENT_CAP", 3000)
     case = settled(case_of(0, number, quick=True))

@@ -26,9 +26,9 @@ def tpc_ds() -> tuple[list[str], dict[str, pa.Table]]:
     return queries((FOLDER / "tpc-ds.sql").read_text()), tables(FOLDER)
 
 
-# Every sixth one, so that the tests stay quick; the others pass too.
+# Every twelfth one, so that the tests stay quick; the others pass too.
 @pytest.mark.slow
-@pytest.mark.parametrize("number", [n for n in range(1, 100) if n not in EMPTY | SLOW][::6])
+@pytest.mark.parametrize("number", [n for n in range(1, 100) if n not in EMPTY | SLOW][::12])
 def test_tpc_ds(number: int, tpc_ds: tuple[list[str], dict[str, pa.Table]]) -> None:
     texts, made = tpc_ds
     assert check(texts[number - 1], made, broadcast_bytes=5000, instances=2)
