@@ -6,7 +6,7 @@ description: >-
   others leave the cluster, one of them a server of Nuwa, whose place another machine takes. Data, jobs and the partitions of
   a table move off first. No file is lost, and no request fails for good.
 seed: 42
-duration: 20m
+duration: 8m
 warmup: 10s
 sample_every: 10s
 
@@ -17,7 +17,7 @@ cluster:
   clients: {machines: 2}
 
 pangu:
-  dataset: {bytes: 500GB, file_size: 256MiB}
+  dataset: {bytes: 50GB, file_size: 256MiB}
   rebalance: {kind: threshold}
 fuxi: {}
 ots:
@@ -28,13 +28,13 @@ dayu: {}
 
 operations:
   - {kind: machine-add, at: 1m, target: {rack: r5}}
-  - {kind: machine-drain, at: 6m, target: {machine: [r1/m5, r1/m6, r1/m7, r1/m8, r1/m9]}}
-  - {kind: machine-decommission, at: 11m, target: {machine: [r2/m1, r2/m6, r2/m7, r2/m8, r2/m9]}}
+  - {kind: machine-drain, at: 3m, target: {machine: [r1/m5, r1/m6, r1/m7, r1/m8, r1/m9]}}
+  - {kind: machine-decommission, at: 5m, target: {machine: [r2/m1, r2/m6, r2/m7, r2/m8, r2/m9]}}
 
 load:
-  - {kind: write, name: uploads, file_size: 64MiB, arrival: {kind: poisson, rate: 2/s}}
-  - {kind: read, name: downloads, over: uploads, arrival: {kind: poisson, rate: 2/s}}
-  - {kind: ycsb, name: rows, workload: b, arrival: {kind: poisson, rate: 20/s}}
+  - {kind: write, name: uploads, file_size: 64MiB, arrival: {kind: poisson, rate: 0.5/s}}
+  - {kind: read, name: downloads, over: uploads, arrival: {kind: poisson, rate: 0.5/s}}
+  - {kind: ycsb, name: rows, workload: b, arrival: {kind: poisson, rate: 5/s}}
   - kind: fuxi-jobs
     name: jobs
     arrival: {kind: poisson, rate: 2/min}

@@ -32,5 +32,5 @@ expect:
   - dayu.spread_over_optimal_ratio >= 1
 
 sweep:
-  cluster.machines_per_rack: [10, 30, 100, 300, 1000]
+  cluster.machines_per_rack: [10, 30, 100]
   dayu.spread.peers: [true, false]

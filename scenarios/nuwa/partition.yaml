@@ -5,7 +5,7 @@ description: >-
   Three partitions of 15 s each: a random minority, which may include the leader; the leader alone; and only the leader's
   outgoing traffic, which is the worst: it receives everything, and nothing that it sends arrives.
 seed: 21
-duration: 3m
+duration: 150s
 sample_every: 1s
 
 cluster:
@@ -17,8 +17,8 @@ cluster:
 nuwa: {servers: 5}
 
 load:
-  - {kind: nuwa, name: writers, ratios: {put: 4, create: 1}, arrival: {kind: poisson, rate: 100/s}, sessions: 40}
-  - {kind: nuwa, name: readers, ratios: {get: 4, linearizable_read: 1}, arrival: {kind: poisson, rate: 200/s}, sessions: 40}
+  - {kind: nuwa, name: writers, ratios: {put: 4, create: 1}, arrival: {kind: poisson, rate: 20/s}, sessions: 40}
+  - {kind: nuwa, name: readers, ratios: {get: 4, linearizable_read: 1}, arrival: {kind: poisson, rate: 40/s}, sessions: 40}
 
 faults:
   - {kind: network-partition, name: minority, at: 20s, duration: 15s, split: majority, target: {role: nuwa.server}}

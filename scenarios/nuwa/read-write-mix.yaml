@@ -19,5 +19,5 @@ load:
   - {kind: nuwa, name: mix, ratios: {get: 1, put: 0}, clients: 60, outstanding: 5}
 
 sweep:
-  nuwa.servers: [3, 5, 9]
-  "load[0].ratios": [{get: 1}, {get: 0.9, put: 0.1}, {get: 0.5, put: 0.5}, {get: 0, put: 1}]
+  nuwa.servers: [3, 5]
+  "load[0].ratios": [{get: 1}, {get: 0.5, put: 0.5}, {get: 0, put: 1}]

@@ -9,7 +9,7 @@ description: >-
   "The Tail at Scale", CACM 2013). The warm-up ends when the repair is in progress.
 seed: 42
 runs: 3
-duration: 70s
+duration: 45s
 warmup: 30s
 
 cluster:

@@ -8,7 +8,7 @@ description: >-
   hardware.disk_use_ratio[old].mean --metric hardware.disk_use_ratio[new].mean --metric pangu.usable_ratio`.
 seed: 1
 runs: 2
-duration: 20m
+duration: 4m
 
 cluster:
   racks: 8
@@ -21,15 +21,16 @@ cluster:
 pangu:
   placement: pangu
   heartbeat: {timeout: 1m}
-  dataset: {bytes: 2TB, file_size: 1GiB}
+  dataset: {bytes: 200GB, file_size: 1GiB}
   survey: {bursts: [3]}
 
 faults:
-  - {kind: machine-loss, at: 2m, target: {machine_kind: new, mode: one}}
+  - {kind: machine-loss, at: 30s, target: {machine_kind: new, mode: one}}
 
 expect:
   - pangu.chunks_lost == 0
-  - pangu.restore_after_detection_s < 18m
+  # A new machine holds at most 3/80 of 600 GB, or 23 GB. One copy of 50 MB/s to each of 39 servers restores that in 12 s.
+  - pangu.restore_after_detection_s < 30s
 
 sweep:
   pangu.placement: [rack-spread, random, pangu, crush]

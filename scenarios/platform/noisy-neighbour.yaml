@@ -2,12 +2,11 @@
 name: noisy-neighbour
 question: What does one tenant's batch do to another's web pages, and do quotas and classes of traffic isolate them?
 description: >-
-  A shop of one tenant reads rows and pictures for its pages. After two minutes another tenant runs queries over 30 GB and sorts, on
+  A shop of one tenant reads rows and pictures for its pages. After 90 s another tenant runs queries over 8 GB and sorts, on
   the same machines, disks and network. With classes, the batch's transfers give way; with the quota, it never has more than half of
   the CPUs.
 seed: 9
-runs: 2
-duration: 4m
+duration: 2m
 warmup: 70s
 sample_every: 2s
 
@@ -19,7 +18,7 @@ cluster:
   sharing: {classes: true}
   clients: {machines: 3}
 
-pangu: {dataset: {bytes: 30GB, file_size: 256MiB}}
+pangu: {dataset: {bytes: 8GB, file_size: 256MiB}}
 fuxi:
   schedule:
     groups: [{name: platform, minimum: 50%}, {name: batch, maximum: 50%, users: [batch]}]
@@ -45,14 +44,15 @@ load:
   - kind: fuxi-jobs
     name: batch
     clients: 3
-    start: 2m
+    start: 90s
     jobs:
+      # The three sorts have 90 maps, which ask for 360 cores: more than the quota.
       - kind: mapreduce
         name: sort
         user: batch
         group: batch
-        map: {input: {files: /dataset/*, split: 256MiB}, resources: {cpu: 1, memory: 2GiB}, rate: 200MB/s, output: {ratio: 1}}
-        reduce: {instances: 60, resources: {cpu: 1, memory: 2GiB}, rate: 200MB/s, output: {to: pangu, ratio: 1}}
+        map: {input: {files: /dataset/*, split: 256MiB}, resources: {cpu: 4, memory: 8GiB}, rate: 200MB/s, output: {ratio: 1}}
+        reduce: {instances: 16, resources: {cpu: 4, memory: 8GiB}, rate: 200MB/s, output: {to: pangu, ratio: 1}}
 
 expect:
   - ace.errors_ratio < 0.01
@@ -60,7 +60,3 @@ expect:
 sweep:
   cluster.sharing.classes: [true, false]
   fuxi.schedule.groups[1].maximum: [50%, 100%]
-
-expected_warnings:
-  # The sorts outlast the run, so that the pages never have the disks to themselves again.
-  - '"job completion time, mean" was still growing'

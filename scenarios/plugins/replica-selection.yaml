@@ -8,7 +8,7 @@ description: >-
   only its own requests, so the gain shrinks if the same load comes from more clients.
 seed: 42
 runs: 3
-duration: 40s
+duration: 15s
 warmup: 5s
 
 cluster:

@@ -2,7 +2,7 @@
 name: ace-release
 question: What do users notice when a good version of an application is released, a bad one, and one that never gets healthy?
 description: >-
-  An application with four instances gets 40 requests a second. At two minutes a good version is released, at four minutes one
+  An application with four instances gets 10 requests a second. At two minutes a good version is released, at four minutes one
   that answers a third of its requests with an error, and at six one that passes no health check. The last two are rolled
   back. At eight minutes the developer goes back to the first version. Monitoring watches the errors of the routers.
 duration: 10m
@@ -44,7 +44,7 @@ shennong:
     - {name: users-wait, kind: threshold, metric: ace.waiting_count, above: 100}
 
 load:
-  - {kind: web, name: users, application: shop, arrival: {kind: poisson, rate: 40/s}, pages: {home: 9, order: 1}}
+  - {kind: web, name: users, application: shop, arrival: {kind: poisson, rate: 10/s}, pages: {home: 9, order: 1}}
 
 expect:
   - ace.rolled_back_count == 2

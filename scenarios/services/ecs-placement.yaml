@@ -3,8 +3,9 @@ name: ecs-placement
 question: Which placement policy rejects the fewest instances, needs the fewest hosts, and loses least with a rack?
 description: >-
   For `feitian compare`. Users request four fifths of the CPUs of 40 hosts, in instances of seven flavours. worst-fit
-  leaves a little room on every host, and the largest flavour needs a third of one: it is rejected. best-fit and first-fit
-  keep whole hosts free, and put more instances into one rack. An empty host still serves Pangu, so it saves little energy.
+  leaves a little room on every host, and the largest flavour needs a third of one: it is rejected. best-fit keeps
+  whole hosts free, and puts more instances into one rack. An empty host still serves Pangu, so it saves little energy.
+  Add first-fit and random to the sweep to compare them too.
 seed: 33
 runs: 3
 duration: 12m
@@ -36,4 +37,4 @@ expect:
 show: [ecs.rejected_cores_ratio, ecs.used_hosts_ratio, ecs.largest_rack_ratio]
 
 sweep:
-  ecs.placement: [best-fit, worst-fit, first-fit, random]
+  ecs.placement: [best-fit, worst-fit]

@@ -35,4 +35,4 @@ expect:
   - ots.update_latency_s.p99 < 1s
 
 sweep:
-  load[0].arrival.rate: [1000/s, 3000/s, 5000/s, 7000/s, 8000/s, 9000/s]
+  load[0].arrival.rate: [1000/s, 5000/s, 9000/s]

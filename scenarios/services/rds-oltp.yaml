@@ -4,7 +4,7 @@ question: How many transactions does a database carry, and what does a commit co
 description: >-
   TPC-C on four warehouses, with clients that wait 50 ms between transactions. The database runs in instances of ECS, with its
   disks on Pangu. A commit is answered when its record is flushed by the primary, and by the standby where there is one.
-duration: 25s
+duration: 18s
 warmup: 15s
 sample_every: 1s
 

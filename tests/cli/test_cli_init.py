@@ -80,7 +80,7 @@ def test_a_missing_file_with_the_name_of_an_example_says_how_to_copy_it(
     ("name", "command"),
     [
         ("fuxi/stragglers", "compare"),
-        ("platform/noisy-neighbour", "compare"),
+        ("nuwa/partial-partition", "compare"),
         ("services/ots-ycsb", "sweep"),
         ("pangu/plan", "plan"),
     ],

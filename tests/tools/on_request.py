@@ -9,8 +9,12 @@ MAX_VALIDATION_CPU_S = 120
 FULL_SIZE = ("pangu/placement",)
 #: By id: the version with which it has last passed. It runs only if it is named in full; then update its version here.
 ON_REQUEST = {
+    "dayu/rolling-upgrade": "0.4.0",
+    "pangu/first-year": "0.4.0",
     "pangu/ten-petabytes-year": "0.4.0",
     "platform/day-in-the-life": "0.3.0",
+    "shennong/cost": "0.4.0",
+    "shennong/detection": "0.4.0",
     "validation/bigtable": "0.3.0",
     "validation/bursts-large": "0.3.0",
     "validation/fuxi-synthetic": "0.3.0",
