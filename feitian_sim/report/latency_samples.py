@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -13,7 +13,9 @@ from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 from feitian_sim.kernel.request_bins import request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import dropped_in_flight, has_requests, loads_of
 from feitian_sim.report.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
-from feitian_sim.runtime.load_requests import LoadRequests
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.load_requests import LoadRequests
 
 #: For the captions of figures.
 FAILURES_NOTE = (

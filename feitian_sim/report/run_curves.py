@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import numpy as np
 
-from feitian_sim.experiments.answer.requests import collect_loads, measure_durations
+from feitian_sim.experiments.answer.requests import collect_loads, measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.fuxi.job.facts import JOB_INPUT, JOB_OUTPUT, JOB_SHUFFLE
-from feitian_sim.kernel.incident import Segment, Trigger
+from feitian_sim.kernel.incident import Trigger
 from feitian_sim.kernel.metric import Column, Durations, Tables, rows
 from feitian_sim.kernel.plugin_metrics import PluginSample
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, with_bins
@@ -23,8 +23,9 @@ from feitian_sim.report.latency_samples import LatencySample, sample_latencies, 
 from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import read_document
 from feitian_sim.report.series import Floats, Series, add_sampling_error, counts, edges, held, step_series, window_largest
-from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.segment_stats import measure
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.load_requests import LoadRequests
 
 #: The shares at which distributions are evaluated: each percent, and ten for each decade of the tail.
 SHARES: Floats = np.array(sorted({round(share, 12) for share in (*np.linspace(0, 1, 101), *1 - np.logspace(-2, -7, 51))}))
@@ -37,7 +38,7 @@ _ANSWER_WINDOWS = {12_000: _FINE_WINDOWS, 600: _RATE_WINDOWS, 0: 15}
 #: The requests in a window of percentiles, of which a p99 needs a hundred, and the minimum number of such windows.
 _PERCENTILE_REQUESTS, _MIN_PERCENTILE_WINDOWS = 150, 12
 _OPERATION = "pangu.operation"
-_JOB_PURPOSES = {"input": JOB_INPUT, "shuffle": JOB_SHUFFLE, "output": JOB_OUTPUT}
+_JOB_PURPOSES = {"input": "job-input", "shuffle": "job-shuffle", "output": "job-output"}
 #: Metrics whose distributions are drawn, each with a fact that any run of its subsystem has.
 _DURATIONS = {"fuxi.job_completion_s": "fuxi.app_submitted", "pangu.chunk_repair_after_detection_s": "pangu.redundancy"}
 
@@ -174,8 +175,7 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
         curves.request_rates[load] = _trace_answers(requests, own)
         if _OPERATION in kinds or not kinds:
             curves.byte_rates[load] = _trace_bytes(run, load)
-        (stats,) = measure(requests, [Segment(start_s=run.warmup_s, end_s=run.duration_s)], [[0]])
-        if stats is not None:
+        if (stats := measure_after_warmup(requests)) is not None:
             curves.achieved_per_s[load] = stats.rate_per_s
         if count > 1:
             _add_latencies(curves, run, load, requests)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
@@ -11,7 +11,9 @@ from feitian_sim.experiments.answer.text import list_in_force
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row, format_seconds
 from feitian_sim.report.model import Priority, Row, Section, Table, Text
 from feitian_sim.report.run_timeline import format_times
-from feitian_sim.runtime.segment_stats import WindowStats
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.segment_stats import WindowStats
 
 #: A rate over fewer expected requests is mostly chance: a Poisson count of 20 has a standard error of 22 %.
 _MIN_RATE_REQUESTS = 20

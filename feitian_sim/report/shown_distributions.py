@@ -6,11 +6,11 @@ Unlike a mean of percentiles, this also works where a run has only one value, su
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 
 import numpy as np
 
+from feitian_sim.experiments.answer.requests import find_distribution
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.metric import Durations, Metric
 from feitian_sim.kernel.shortfall import find_shortfall
@@ -22,7 +22,6 @@ from feitian_sim.report.run_data import read_scenario
 from feitian_sim.report.series import Floats, Series, thinned
 from feitian_sim.report.style import paper_style
 from feitian_sim.report.variants import Variants
-from feitian_sim.scenario.metrics import library
 
 #: Values that differ by more than this factor are shown on a logarithmic axis.
 _LOG_RANGE = 20.0
@@ -64,11 +63,8 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
 def _list_distributions(variants: Variants) -> dict[str, Metric]:
     metrics = {}
     for name in read_scenario(variants.folder).get("show") or ():
-        # The metrics of a user's own kind of load are unknown without its code.
-        with suppress(ValueError):
-            metric, statistic = library().split(name)
-            if metric.statistics and statistic not in ("count", "open"):
-                metrics[metric.id] = metric
+        if (metric := find_distribution(name)) is not None:
+            metrics[metric.id] = metric
     shortfalls = [shortfall for point in variants.shown for shortfall in variants.read_shortfalls(point)]
     return {name: metric for name, metric in metrics.items() if find_shortfall(shortfalls, f"{name}.p50") is None}
 

@@ -38,7 +38,9 @@ def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle(
         ace_page=_facts(start_s=start_s, time_s=np.append(start_s[:-1] + 0.1, 25), load=["web"] * 201, error=[""] * 201),
         run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], count=[1]),
     )
-    curve = trace_percentile(sample_latencies(run, "ace.page", run.columns("ace.page")), np.array([0.0, 10, 20, 30, 40, 100]), 99)
+    curve = trace_percentile(
+        sample_latencies(run, "ace.page", run.columns("ace.page")), np.array([0.0, 10, 20, 30, 40, 100]), 99
+    )
     assert curve.y == pytest.approx([0.1, 8, 13, np.nan, 55], nan_ok=True)
     assert curve.is_bound.tolist() == [False, True, True, False, True]
 

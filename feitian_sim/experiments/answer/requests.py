@@ -11,10 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 import numpy as np
 
 from feitian_sim.kernel.columns import among, peek, row_count
-from feitian_sim.kernel.metric import Column, Durations, Tables
+from feitian_sim.kernel.incident import divide
+from feitian_sim.kernel.metric import Column, Durations, Metric, Tables
 from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.kernel.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.segment_stats import WindowStats, measure
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.requests import requests_of
@@ -32,6 +34,22 @@ def collect_loads(
     for load, own in loads.items():
         if load and (requests := requests_of(tables, load, own, SUBSYSTEMS, cuts_s)) is not None:
             yield load, own, requests
+
+
+def measure_after_warmup(requests: LoadRequests) -> WindowStats | None:
+    """Return a load's statistics from the end of the warm-up on; None if it was not active then."""
+    segments = divide((), (), requests.tables.warmup_s, requests.tables.duration_s)
+    return measure(requests, segments, [range(len(segments))])[0]
+
+
+def find_distribution(name: str) -> Metric | None:
+    """Return the built-in metric of which ``name`` is a mean, a percentile or a maximum; None for any other value."""
+    try:
+        metric, statistic = library().split(name)
+    except ValueError:
+        # The metrics of a user's own kind of load are unknown without its code.
+        return None
+    return metric if metric.statistics and statistic not in ("count", "open") else None
 
 
 def measure_durations(metric: str, tables: Tables) -> Durations | None:
