@@ -117,10 +117,8 @@ def _ns(time_s: float) -> int:
 
 
 def _faults(run: StoredRun) -> Iterator[_Slice]:
-    ended = set(run.rows("faults.ended", "kind", "target", "time_s"))
     for fault in fault_windows(run.tables, run.duration_s):
-        is_over = fault.end_s < run.duration_s or (fault.kind, fault.target, fault.end_s) in ended
-        end_ns = _ns(fault.end_s) if is_over else None
+        end_ns = None if fault.is_permanent else _ns(fault.end_s)
         yield _Slice(_ns(fault.start_s), end_ns, _FAULTS, fault.kind, "fault", f"{fault.kind} {fault.target}", {})
 
 

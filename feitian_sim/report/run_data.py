@@ -66,12 +66,6 @@ class RunData:
         return read_answer(self._summary, self.folder)
 
     @cached_property
-    def scenario_text(self) -> str:
-        """The text of the resolved scenario, which can be run again."""
-        path = self.folder / "scenario.resolved.yaml"
-        return path.read_text(encoding="utf-8") if path.is_file() else ""
-
-    @cached_property
     def scenario(self) -> Mapping[str, Any]:
         """The resolved scenario as data."""
         return read_scenario(self.folder)

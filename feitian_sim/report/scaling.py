@@ -18,17 +18,11 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import (
-    BASELINE_GREY,
-    COLUMN_IN,
-    DOTTED,
-    OPERATION_STYLES,
-    SeriesStyle,
-    paper_style,
-)
+from feitian_sim.report.style import BASELINE_GREY, BLUE, COLUMN_IN, DASHED, DOTTED, VERMILLION, SeriesStyle, paper_style
 
 SIZE_KEYS = ("cluster.racks", "cluster.machines_per_rack")
 _RATES = {"read": "pangu.read_bytes_per_s", "write": "pangu.write_bytes_per_s"}
+_STYLES = {"read": SeriesStyle(VERMILLION, DASHED, marker="o"), "write": SeriesStyle(BLUE, marker="o")}
 
 
 def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
@@ -73,8 +67,7 @@ def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
     for operation, series in shown.items():
         ideal = Series(series.x, series.y[0] * series.x / series.x[0])
         panel.line("in proportion", ideal, SeriesStyle(BASELINE_GREY, DOTTED, 1.2), front=2)
-        series_style = OPERATION_STYLES[operation]
-        panel.line(operation, series, SeriesStyle(series_style.colour, series_style.dash, series_style.width, "o"))
+        panel.line(operation, series, _STYLES[operation])
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_yscale("log")
     panel.axes.yaxis.set_major_formatter(PLAIN)
@@ -87,12 +80,7 @@ def _efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
     panel = builder.panel("efficiency", Scale(1.0, "server"), Scale(0.01, "%"), "per server")
     for operation, series in shown.items():
         each = series.y / series.x
-        series_style = OPERATION_STYLES[operation]
-        panel.line(
-            operation,
-            Series(series.x, each / each[0]),
-            SeriesStyle(series_style.colour, series_style.dash, series_style.width, "o"),
-        )
+        panel.line(operation, Series(series.x, each / each[0]), _STYLES[operation])
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_ylim(0, 115)
     _servers_axis(panel, next(iter(shown.values())).x)

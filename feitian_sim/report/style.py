@@ -97,24 +97,6 @@ VARIANTS = (
     SeriesStyle("#997700", SOLID, 0.7, "X"),
 )
 
-#: Style of each operation, the same in every figure.
-OPERATION_STYLES: MappingProxyType[str, SeriesStyle] = MappingProxyType(
-    {
-        "write": CYCLE[0],
-        "read": CYCLE[1],
-        "append": CYCLE[2],
-        "create": CYCLE[3],
-        "delete": CYCLE[4],
-        "block-write": CYCLE[5],
-        "block-read": CYCLE[6],
-    }
-)
-
-
-def operation_style(operation: str) -> SeriesStyle:
-    """The style of an operation; an unknown one is black."""
-    return OPERATION_STYLES.get(operation, CYCLE[6])
-
 
 def variant_style(number: int) -> SeriesStyle:
     """The style of a variant by its position. When the lines repeat, the markers differ."""
