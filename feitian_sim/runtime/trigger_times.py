@@ -13,8 +13,9 @@ FAULT_STARTED = "faults.started"
 OPERATION_REQUESTED = "operations.requested"
 ROLLOUT_STARTED = "dayu.rollout_started"
 ROLLOUT_REJECTED = "dayu.rollout_rejected"
+RELEASE_STARTED = "ace.release_started"
 CROWD = "workloads.crowd"
-_KINDS = (FAULT_STARTED, OPERATION_REQUESTED, ROLLOUT_STARTED, ROLLOUT_REJECTED, CROWD)
+_KINDS = (FAULT_STARTED, OPERATION_REQUESTED, ROLLOUT_STARTED, ROLLOUT_REJECTED, RELEASE_STARTED, CROWD)
 
 
 def read_trigger_facts(tables: Tables, kind: str) -> Mapping[str, Column]:

@@ -114,6 +114,25 @@ def test_each_kind_of_trigger_has_its_own_targets_and_end():
     assert list_trigger_starts_s(tables) == [10, 30, 35, 50, 60, 70, 80]
 
 
+def test_a_release_of_a_web_application_is_a_trigger_until_its_own_end():
+    facts = {
+        "ace.release_started": {"time_s": [10.0, 20.0, 50.0], "application": ["a", "b", "a"], "version": ["2"] * 3},
+        "ace.release_ended": {
+            "time_s": [25.0, 40.0],
+            "application": ["b", "a"],
+            "version": ["2"] * 2,
+            "outcome": ["done", "rolled-back"],
+        },
+    }
+    tables = create_tables(facts)
+    assert [(trigger.end_s, trigger.text) for trigger in list_triggers(tables)] == [
+        (40, "a release of a 2 starts, which is rolled back after 30 s"),
+        (25, "a release of b 2 starts, which is done after 5 s"),
+        (None, "a release of a 2 starts, which does not finish in this run"),
+    ]
+    assert list_trigger_starts_s(tables) == [10, 20, 50]
+
+
 def test_a_crowd_is_a_trigger_while_its_load_runs():
     crowds = "[{at: 2s, factor: 3, rise: 1s, duration: 2s}, {at: 8s, factor: 2, rise: 0s, duration: 5s}]"
     load = f"load=[{{kind: read, name: web, stop: 9s, arrival: {{kind: poisson, rate: 1/s}}, crowds: {crowds}}}]"

@@ -1,4 +1,4 @@
-"""The triggers of a run: its faults, operations, rollouts and crowds, with their recorded times."""
+"""The triggers of a run: its faults, operations, rollouts, releases and crowds, with their recorded times."""
 
 from __future__ import annotations
 
@@ -63,7 +63,13 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
 
 def list_triggers(run: Tables) -> tuple[Trigger, ...]:
     """Return the triggers in order of their starts. A fault or an operation is one with all its targets at an instant."""
-    triggers = [*_list_faults(run), *_list_operations(run), *_list_rollouts(run), *_list_crowds(run)]
+    triggers = [
+        *_list_faults(run),
+        *_list_operations(run),
+        *_list_rollouts(run),
+        *_list_releases(run),
+        *_list_crowds(run),
+    ]
     triggers.sort(key=attrgetter("start_s"))
     return tuple(replace(trigger, number=number) for number, trigger in enumerate(triggers, start=1))
 
@@ -133,16 +139,30 @@ def _list_rollouts(run: Tables) -> Iterator[Trigger]:
 
     ends = {ended.rollout: ended for ended in iterate_facts(run, "dayu.rollout_ended")}
     for started in _iterate_starts(run, trigger_times.ROLLOUT_STARTED):
-        outcome = _UNFINISHED
-        end_s = inf
-        if ended := ends.get(started.rollout):
-            end_s = ended.time_s
-            outcome = f"is {ended.outcome.replace('-', ' ')} after {format_seconds(end_s - started.start_s)}"
-        text = describe(started.versions, f"starts, which {outcome}")
-        yield _create_trigger(Effect.ROLLOUT, "rollout", text, started.start_s, end_s)
+        yield _create_rollout("rollout", describe(started.versions, "starts"), started.start_s, ends.get(started.rollout))
     for rejected in _iterate_starts(run, trigger_times.ROLLOUT_REJECTED):
         text = describe(rejected.versions, "is rejected")
         yield _create_trigger(Effect.ROLLOUT, "rollout", text, rejected.start_s, rejected.start_s)
+
+
+def _list_releases(run: Tables) -> Iterator[Trigger]:
+    ends = list(iterate_facts(run, "ace.release_ended"))
+    for started in _iterate_starts(run, trigger_times.RELEASE_STARTED):
+        own_ends = (
+            ended
+            for ended in ends
+            if (ended.application, ended.version) == (started.application, started.version)
+            and ended.time_s >= started.start_s
+        )
+        text = f"a release of {started.application} {started.version} starts"
+        yield _create_rollout("release", text, started.start_s, next(own_ends, None))
+
+
+def _create_rollout(kind: str, text: str, start_s: float, ended: SimpleNamespace | None) -> Trigger:
+    if ended is None:
+        return _create_trigger(Effect.ROLLOUT, kind, f"{text}, which {_UNFINISHED}", start_s, inf)
+    outcome = f"{ended.outcome.replace('-', ' ')} after {format_seconds(ended.time_s - start_s)}"
+    return _create_trigger(Effect.ROLLOUT, kind, f"{text}, which is {outcome}", start_s, ended.time_s)
 
 
 def _list_crowds(run: Tables) -> Iterator[Trigger]:
