@@ -98,7 +98,7 @@ def draw_time_axis(builder: FigureBuilder, data: TimeSpan) -> None:
         else:
             panel.axes.tick_params(labelbottom=False)
     if data.warmup_s > 0:
-        _shade(builder, "warm-up (not measured)", 0.0, data.warmup_s, ("#CCCCCC", "xxx"), is_veil=True)
+        _shade(builder, "warm-up (not measured)", 0.0, data.warmup_s, ("#DDDDDD", "xxx"))
         builder.note_span("warm-up (not measured)", 0.0, data.warmup_s)
 
 
@@ -183,16 +183,13 @@ def _draw_cut(builder: FigureBuilder, time_s: float, dash: Dash) -> None:
         panel.axes.axvline(time_s / panel.x_scale.factor, color=MARK_GREY, linewidth=0.5, linestyle=dash, zorder=2)
 
 
-def _shade(
-    builder: FigureBuilder, label: str, start_s: float, end_s: float, fill: tuple[str, str], *, is_veil: bool = False
-) -> None:
-    """Shade a time window in all panels. With ``is_veil``, draw it translucently over the other windows."""
+def _shade(builder: FigureBuilder, label: str, start_s: float, end_s: float, fill: tuple[str, str]) -> None:
+    """Shade a time window in all panels, translucently, so that it hides no window that it overlaps."""
     colour, hatch = fill
-    series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#BBBBBB"}
-    series_style |= {"alpha": 0.45} if is_veil else {}
+    series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#999999", "alpha": 0.55}
     for panel in builder.panels:
         factor = panel.x_scale.factor
-        panel.axes.axvspan(start_s / factor, end_s / factor, linewidth=0, zorder=0.5 if is_veil else 0, **series_style)
+        panel.axes.axvspan(start_s / factor, end_s / factor, linewidth=0, zorder=0, **series_style)
     builder.mark(label, matplotlib.patches.Patch(linewidth=0.4, **series_style))
 
 

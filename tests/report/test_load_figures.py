@@ -102,3 +102,15 @@ def test_hundreds_of_faults_are_one_row_of_ticks(count, numbers, lines):
     draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, duration_s)), 0.0, duration_s)
     assert ([text.get_text() for text in axes.texts], len(axes.lines)) == (numbers, lines)
     assert len(axes.patches) == len(numbers)
+
+
+def test_a_fault_does_not_hide_the_end_of_one_that_it_overlaps():
+    triggers = tuple(
+        Trigger(number=number, effect=Effect.FAULT, kind=kind, text="", start_s=float(number), end_s=number + 2.0)
+        for number, kind in enumerate(("crash", "slow"), start=1)
+    )
+    builder = FigureBuilder([1.0])
+    axes = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "a").axes
+    draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, 5.0)), 0.0, 5.0)
+    _, upper = axes.patches
+    assert upper.get_facecolor()[3] < 1
