@@ -64,7 +64,7 @@ def _measure_resource(
         label=resource.plural or resource.label,
         mean_ratio=run.tables.lookup(Busiest.kind, "resource_type", "mean_ratio")[resource.name],
         busiest_ratio=run.values[metric_id(resource)],
-        measure="of the time all taken" if resource.meter == "queue" else "busy",
+        measure="of the time requests waited" if resource.meter == "queue" else "busy",
         keys=tuple(dict.fromkeys(keys)),
         metrics=(metric_id(resource),),
     )

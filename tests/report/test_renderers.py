@@ -98,3 +98,10 @@ def test_control_characters_never_reach_a_terminal():
     text = "\x1b]52"
     sections = [Text(sentences=[text]), Table(title=text, columns=[text], rows=[Row([text])])]
     assert "\x1b" not in format_screen(Report(title="", question=text, sections=sections))
+
+
+def test_a_table_of_segments_wraps_its_text_and_keeps_its_last_column():
+    columns = ["from", "for", "in force", "requests", "answers/s", "median", "p99", "slowest"]
+    cells = ["74.8 s", "19.3 ms", "#1, #2, partitions unloaded, repair", "192", "0", "9,136 ms", "16,576 ms", "17,414 ms"]
+    table = Table(columns=columns, rows=[Row(cells)], numeric=[0, 1, 3, 4, 5, 6, 7], is_indented=True)
+    assert format_screen(Report(title="", sections=[table])).splitlines()[0].split()[-2:] == ["p99", "slowest"]

@@ -29,7 +29,7 @@ _MARGIN = 10
 _INDENT = 2
 _GAP = 3
 #: A column of text is wrapped to no less than this. Then the table is split.
-_MIN_TEXT_WIDTH = 28
+_MIN_TEXT_WIDTH = 20
 _MIN_ROWS = 4
 #: Before the answer and after the sections, each, before optional sections are dropped.
 _MAX_DIAGNOSTICS = 3
