@@ -186,5 +186,5 @@ def test_python_rejects_results_of_an_older_format(function, old_results):
 @pytest.mark.parametrize("setting", ["expect: [pangu.chunks_lost == 0]", "show: [pangu.chunks_lost]"])
 def test_a_variant_cannot_set_what_a_study_reads_once(setting: str):
     scenario = load_text(f"{BASE}variants: {{a: {{}}, b: {{{setting}}}}}").scenario
-    with pytest.raises(ScenarioError, match="the variant 'b' sets .* holds for all variants"):
+    with pytest.raises(ScenarioError, match=r"the variant 'b' sets .* holds for all variants"):
         check_overlaps(scenario, {"variant": ("a", "b")})

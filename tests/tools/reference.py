@@ -51,7 +51,7 @@ SHOWCASE = {
     "pangu/online-beside-repair": "latency",
     "nuwa/leader-failover": "recovery",
     "fuxi/wordcount": "job-gantt",
-    "services/ace-shop": "latency",
+    "services/ace-shop": "pages",
     "services/rds-failover": "recovery",
     "dayu/bad-version": "sweep",
     "platform/rack-loss-end-to-end": "recovery",
