@@ -95,7 +95,7 @@ def test_histograms_give_the_same_answer() -> None:
     until_s = np.arange(5.0, 101, 5)
     error = np.where((until_s > 20) & (until_s <= 45), "503", "")
     bins = {"load": "a", "time_s": until_s, "from_s": until_s - 5, "error": error, "ok": error == "", "latency_s": 0.01}
-    found = measured({"x.request_bin": bins | {"count": 500, "simulated": 50, "size_bytes": 0}})
+    found = measured({"x.request_bin": bins | {"until_s": until_s, "count": 500, "simulated": 50, "size_bytes": 0}})
     assert (found[RECOVERY], found["x.goodput_per_s"]) == (15, 75)
 
 

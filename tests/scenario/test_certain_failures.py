@@ -193,9 +193,13 @@ def test_a_load_whose_requests_all_fail_is_named_with_its_error():
 
 
 def test_a_load_whose_requests_never_end_is_named():
+    (warning,) = run_warnings("load: [{kind: rpc, arrival: {kind: constant, rate: 2/s}, service: 1m, deadline: 1h}]")
+    assert warning.startswith("load rpc completed nothing: its requests never ended (")
+
+
+def test_a_write_that_makes_progress_is_not_called_hung():
     """Writing 1 TB takes more than 3 s."""
-    (warning,) = run_warnings("pangu: {}\nload: [{kind: write, clients: 1, file_size: 1TB}]")
-    assert warning == "load write completed nothing: its requests never ended (1 in flight at the end of the run)"
+    assert not run_warnings("pangu: {}\nload: [{kind: write, clients: 1, file_size: 1TB}]")
 
 
 def test_creating_its_file_does_not_count_as_the_work_of_a_load():
