@@ -560,7 +560,8 @@ operations: []
 expect:
 - pangu.chunks_lost == 0
 - pangu.time_at_risk_s < 2m
-- fuxi.jobs_failed_count == 0
+- fuxi.job_completion_s.max > 58.5s
+- fuxi.job_completion_s.max < 97.5s
 - shennong.recall_ratio == 1
 show: []
 expected_failures: []

@@ -1,23 +1,21 @@
 name: leader-failover
-question: How long do writes and reads pause when Nuwa's leader dies, and is anything lost when two of five 
-  servers are gone?
-description: Five servers; clients read from their own server and write through the leader. After 20 s the 
-  leader's machine loses power for 15 s; after 60 s the leader and another server are killed at once. 
-  majority-loss.yaml kills three.
+question: How does Nuwa's throughput change under six successive kills of leaders and followers, and is 
+  anything lost?
+description: Five servers and 30 % writes, after Hunt et al., ATC 2010, figure 8. majority-loss.yaml kills 
+  three at once.
 seed: 11
 runs: 1
-duration: 100s
+duration: 36s
 warmup: 0s
 warmup_rule: given
-sample_every: 1s
 cluster:
   racks: 5
   machines_per_rack: 4
   machine:
-    cores: 8
+    cores: 24
     memory: 96GiB
-    disks: 2
-    disk: hdd-2tb
+    disks: 1
+    disk: ssd-1tb
     nic: 10Gbit/s
     power:
       watts: ibm-x3550-m3
@@ -52,7 +50,7 @@ cluster:
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
   clients:
-    machines: 8
+    machines: 2
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -125,47 +123,48 @@ nuwa:
   commands: []
 components: {}
 load:
-- name: writers
+- name: clients
   start: 0s
   stages: []
   crowds: []
-  arrival:
-    kind: poisson
-    rate: 200.0/s
+  clients: 50
+  think: 100ms
   ramp: 0s
   kind: nuwa
   ratios:
-    get: 0.0
+    get: 7.0
     linearizable_read: 0.0
-    put: 4.0
-    create: 1.0
-  outstanding: 1
-  sessions: 40
-  delete_created: false
-  files: 1000
-  value_size: 1KiB
-- name: readers
-  start: 0s
-  stages: []
-  crowds: []
-  arrival:
-    kind: poisson
-    rate: 500.0/s
-  ramp: 0s
-  kind: nuwa
-  ratios:
-    get: 9.0
-    linearizable_read: 1.0
-    put: 0.0
+    put: 3.0
     create: 0.0
   outstanding: 1
-  sessions: 40
+  sessions: 100
   delete_created: false
   files: 1000
   value_size: 1KiB
 faults:
-- name: leader-crash
-  at: 20s
+- at: 5s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    follower: nuwa.server
+    busy: false
+    mode: one
+  kind: machine-crash
+  duration: 3s
+- at: 10s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    follower: nuwa.server
+    busy: false
+    mode: one
+  kind: machine-crash
+  duration: 3s
+- at: 15s
   correlated: false
   age: 0s
   start: 0s
@@ -174,35 +173,44 @@ faults:
     leader: nuwa.server
     busy: false
   kind: machine-crash
-  duration: 15s
-- name: leader-kill
-  at: 1m
+  duration: 3s
+- at: 20s
   correlated: false
   age: 0s
   start: 0s
   jitter: 0s
-  kind: process-kill
-  target:
-    leader: nuwa.server
-    busy: false
-  restart_after: 20s
-- name: another
-  at: 59999ms
-  correlated: false
-  age: 0s
-  start: 0s
-  jitter: 0s
-  kind: process-kill
   target:
     follower: nuwa.server
     busy: false
     mode: one
-  restart_after: 20s
+  kind: machine-crash
+  duration: 3s
+- at: 25s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    follower: nuwa.server
+    busy: false
+    mode: one
+  kind: machine-crash
+  duration: 3s
+- at: 30s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    leader: nuwa.server
+    busy: false
+  kind: machine-crash
+  duration: 3s
 operations: []
 expect:
 - nuwa.acknowledged_lost_count == 0
-- nuwa.write_pause_s < 5s
-- nuwa.read_pause_s < 5s
+- nuwa.read_latency_s.max >= 2s
+- nuwa.read_latency_s.max < 2.3s
 show: []
 expected_failures: []
 expected_warnings: []

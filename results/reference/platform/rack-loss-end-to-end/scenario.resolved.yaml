@@ -2,9 +2,9 @@ name: rack-loss-end-to-end
 question: A rack loses power. How does the failure propagate through the layers until a user of a web page 
   notices?
 description: 'A shop runs in virtual machines; its pages read rows, get pictures and write orders into a database.
-  Queries run beside it. After three minutes one rack of six is without power for four minutes. The figure `layers`
-  and the table below it in the report show the chain: detection, elections, new replicas, partitions and instances
-  elsewhere, and what users feel.'
+  Queries run beside it. After three minutes one rack of six is without power for four minutes. The figure `recovery`
+  and the tables of the report show the chain: detection, elections, new replicas, partitions and instances elsewhere,
+  and what users feel.'
 seed: 5
 runs: 1
 duration: 10m

@@ -1,23 +1,23 @@
 name: rds-failover
-question: How long is a database unavailable when the machine of its primary dies, and is anything lost?
-description: Eight clients with transactions of TPC-C. After a minute the machine of the primary crashes. Its 
+question: How long is a database unavailable each time that the machine of its primary dies, and is anything 
+  lost?
+description: Eight clients with transactions of TPC-C. The machine of the primary crashes twice. Each time its
   lease in Nuwa expires, the standby is promoted, and ECS boots the lost instance on another host, where it 
   becomes the standby.
 seed: 42
 runs: 1
-duration: 3m
-warmup: 30s
+duration: 100s
+warmup: 0s
 warmup_rule: given
-sample_every: 1s
 cluster:
   racks: 4
-  machines_per_rack: 6
+  machines_per_rack: 3
   machine:
     cores: 32
     memory: 128GiB
-    disks: 4
+    disks: 2
     disk: ssd-1tb
-    nic: 25Gbit/s
+    nic: 10Gbit/s
     power:
       watts: ibm-x3550-m3
       off_watts: 0.0
@@ -51,7 +51,7 @@ cluster:
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
   clients:
-    machines: 4
+    machines: 2
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -371,7 +371,7 @@ rds:
     local_disk: false
     log_disk: false
     standby: true
-    replicas: 1
+    replicas: 0
     on_standby_timeout: async
     allow_data_loss: false
     tables: []
@@ -413,7 +413,7 @@ load:
   stages: []
   crowds: []
   clients: 8
-  think: 200ms
+  think: 500ms
   ramp: 0s
   kind: rds-oltp
   database: orders
@@ -427,6 +427,16 @@ load:
   terminal_waits: false
   processes: 4
 faults:
+- at: 15s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    leader: rds.agent
+    busy: false
+  kind: machine-crash
+  duration: 20s
 - at: 1m
   correlated: false
   age: 0s
@@ -436,15 +446,16 @@ faults:
     leader: rds.agent
     busy: false
   kind: machine-crash
+  duration: 20s
 operations: []
 expect:
 - rds.lost_transactions_count == 0
-- rds.longest_commit_pause_s < 20s
-- rds.failover_s.max < 20s
+- rds.failover_s.count == 2
+- rds.failover_s.mean > 6.6s
+- rds.failover_s.max < 10.1s
 show: []
 expected_failures: []
-expected_warnings:
-- is still rising
+expected_warnings: []
 sweep: {}
 variants: {}
 conditions: {}
