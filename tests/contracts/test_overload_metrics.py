@@ -35,10 +35,12 @@ def tables_of(facts: dict[str, dict[str, Any]], warmup_s: float = 0.0) -> Tables
     return Tables(lambda kind: columns.get(kind, {}), duration_s=100.0, warmup_s=warmup_s)
 
 
-def measured(facts: dict[str, dict[str, Any]], *, is_closed: bool = False, warmup_s: float = 0.0) -> dict[str, float]:
+def measured(
+    facts: dict[str, dict[str, Any]], *, is_closed: bool = False, warmup_s: float = 0.0, kind: str = "x.request"
+) -> dict[str, float]:
     """The metrics of a service x, with a trigger from 20 s to 30 s."""
     trigger = {"load": "a", "is_closed": is_closed, "baseline_s": 0.0, "from_s": 20.0, "until_s": 30.0}
-    return measure(overload_metrics("x", "X", "x.request"), tables_of({**facts, "workloads.trigger": trigger}, warmup_s))
+    return measure(overload_metrics("x", "X", kind), tables_of({**facts, "workloads.trigger": trigger}, warmup_s))
 
 
 def requests(start_s: Any, fails: Any = False, end_s: Any = None) -> dict[str, dict[str, Any]]:
@@ -95,7 +97,8 @@ def test_histograms_give_the_same_answer() -> None:
     until_s = np.arange(5.0, 101, 5)
     error = np.where((until_s > 20) & (until_s <= 45), "503", "")
     bins = {"load": "a", "time_s": until_s, "from_s": until_s - 5, "error": error, "ok": error == "", "latency_s": 0.01}
-    found = measured({"x.request_bin": bins | {"until_s": until_s, "count": 500, "simulated": 50, "size_bytes": 0}})
+    bins |= {"until_s": until_s, "count": 500, "simulated": 50, "size_bytes": 0}
+    found = measured({"pangu.operation_bin": bins}, kind="pangu.operation")
     assert (found[RECOVERY], found["x.goodput_per_s"]) == (15, 75)
 
 
