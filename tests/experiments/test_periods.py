@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.triggers import list_triggers
-from feitian_sim.kernel.incident import Effect
+from feitian_sim.kernel.incident import Effect, join_periods
 from feitian_sim.kernel.metric import AtLeast, Tables
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.runtime.trigger_times import list_trigger_starts_s
@@ -259,3 +259,7 @@ def test_partitions_are_unloaded_for_as_long_as_their_longest_pause():
     )
     ((start_s, end_s),) = find(result, "ots", "partitions unloaded")
     assert (start_s, end_s - start_s) == (15, pytest.approx(result.metrics["fuxi.partition_pause_s.max"]))
+
+
+def test_servers_that_are_declared_dead_at_once_all_count():
+    assert len(join_periods("pangu", "server declared dead", Effect.DETECTION, [(5.0, 5.0), (5.0, 5.0)])) == 2
