@@ -83,7 +83,7 @@ def runs(reads):
             "mean_over_runs",
             ["cdf overlay differs", "tail overlay shows", "throughput overlay shows a wrong per"],
         ),
-        ("reads", "measure", ["wrong throughput"]),
+        ("reads", "measure_after_warmup", ["wrong throughput"]),
         ("jobs", "mean_over_runs", ["completion overlay"]),
         ("jobs", "average_steps", ["utilization overlay", "overlaid throughput"]),
         ("repair", "mean_over_runs", ["recovery-curves overlay"]),
@@ -92,13 +92,13 @@ def runs(reads):
 )
 def test_a_doubled_overlay_is_found(runs, monkeypatch, run, function, causes):
     assert not list(check_figures(*runs[run]))
-    module = run_curves if function == "measure" else overlays
+    module = run_curves if function == "measure_after_warmup" else overlays
     compute = getattr(module, function)
 
     def compute_wrongly(*arguments):
         right = compute(*arguments)
-        if function == "measure":
-            return [replace(stats, rate_per_s=2 * stats.rate_per_s) for stats in right]
+        if function == "measure_after_warmup":
+            return replace(right, rate_per_s=2 * right.rate_per_s)
         return replace(right, y=2 * right.y)
 
     monkeypatch.setattr(module, function, compute_wrongly)
