@@ -24,6 +24,9 @@ class Scale(NamedTuple):
         return f"{float(f'{value / self.factor:.3g}'):,g} {self.unit}"
 
 
+PERCENT = Scale(0.01, "%")
+#: Values that differ by more than this factor are shown on a logarithmic axis.
+LOG_RANGE = 20.0
 _BYTES = (Scale(1.0, "B"), Scale(1e3, "kB"), Scale(1e6, "MB"), Scale(1e9, "GB"), Scale(1e12, "TB"), Scale(1e15, "PB"))
 _RUN_TIMES = (Scale(1.0, "s"), Scale(60.0, "min"), Scale(3600.0, "h"), Scale(86400.0, "d"))
 _LATENCIES = (Scale(1e-6, "µs"), Scale(1e-3, "ms"), Scale(1.0, "s"))
@@ -64,7 +67,7 @@ def scale_of(unit: str, largest: float) -> Scale:
         return amount(largest)
     if unit == "B/s":
         return rate(largest)
-    return Scale(0.01, "%") if unit == "ratio" else Scale(1.0, unit)
+    return PERCENT if unit == "ratio" else Scale(1.0, unit)
 
 
 _MAX_WINDOWS = 100_000

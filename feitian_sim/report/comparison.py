@@ -19,7 +19,7 @@ from matplotlib.ticker import NullFormatter
 from feitian_sim.experiments.studies.study import Incident, Point, is_condition_axis
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale, scale_of
+from feitian_sim.report.axis_units import PERCENT, Scale, scale_of
 from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures import detection
 from feitian_sim.report.run_data import RunData
@@ -323,7 +323,7 @@ def burst_curves(compared: Compared, layout: Layout) -> Drawing | Omitted:
     builder = layout.create_builder(len(layout.select(["bursts"])), 2.4)
     builder.legend_title = compared.format_keys()
     with paper_style():
-        panel = builder.panel("bursts", Scale(1.0, "server"), Scale(0.01, "%"), "P(any loss)")
+        panel = builder.panel("bursts", Scale(1.0, "server"), PERCENT, "P(any loss)")
         for label, series in shown.items():
             panel.line(compared.legend_of(label), series, compared.style_of(label))
         panel.axes.set_xscale("log")

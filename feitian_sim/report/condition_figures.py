@@ -13,7 +13,7 @@ from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.phrases import capitalize
 from feitian_sim.kernel.shortfall import find_shortfall
-from feitian_sim.report.axis_units import Scale, run_time, scale_of
+from feitian_sim.report.axis_units import PERCENT, run_time, scale_of
 from feitian_sim.report.comparison import Compared
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.redundancy_levels import trace_redundancy
@@ -27,7 +27,6 @@ _MARKERS = 5
 _TIME_MARGIN = 1.08
 _PANEL_HEIGHT_IN = 1.7
 _TITLE_CHARACTERS = 50
-_PERCENT = Scale(0.01, "%")
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +86,7 @@ def draw_disk_fill(compared: Compared, layout: Layout) -> Drawing | Omitted:
     largest = max(series.largest for name in names for series in fills[name].values())
     with paper_style():
         for name in names:
-            panel = builder.panel(name, _PERCENT, _PERCENT, "disk fill")
+            panel = builder.panel(name, PERCENT, PERCENT, "disk fill")
             _draw_lines(panel, compared, fills[name])
             panel.axes.set(xlabel="servers, from the emptiest to the fullest (%)", xlim=(0, 100), ylim=(0, 110 * largest))
     caption = "The fill of each server's working disks at the end of run 0. A level line is a balanced cluster."

@@ -2,27 +2,30 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 import numpy as np
 
+from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
-from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.columns import select
-from feitian_sim.kernel.metric import rows as rows_with
-from feitian_sim.kernel.request_bins import BIN_SUFFIX, binned_kinds, weights, with_bins
+from feitian_sim.kernel.request_bins import binned_kinds
 from feitian_sim.kernel.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report import series
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate
-from feitian_sim.report.latency_samples import LatencySample, sample_latencies, trace_percentile
+from feitian_sim.report.latency_samples import LatencySample, trace_percentile
 from feitian_sim.report.machine_views import STATES, Changes, states
 from feitian_sim.report.redundancy_levels import trace_redundancy
+from feitian_sim.report.run_curves import trace_rate
 from feitian_sim.report.series import Floats
-from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
+from feitian_sim.report.stored_run import NotRecorded, StoredRun
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.load_requests import LoadRequests
 
 #: Target number of requests per window for rates and latencies, and the limits on the number of windows.
 _WINDOW_REQUESTS = 20
@@ -31,8 +34,6 @@ _MIN_WINDOWS, _MAX_WINDOWS = 60, 240
 _MAX_POINTS = 1200
 _SHORT_CHUNKS, _SHORT_STRIPES = "Chunks with missing replicas", "Stripes and chunks with missing pieces"
 _FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Slowest request")
-#: Requests to a CPU. Their facts do not name a load.
-_PLAIN_REQUEST = "hardware.request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,71 +102,48 @@ def _machines(run: StoredRun) -> Iterator[Curves]:
     yield _levels("Machines in trouble", {label: moves for label, moves in steps.items() if len(moves[0])})
 
 
-def _loads(run: StoredRun) -> Iterator[tuple[str, Column, Column, Column, Column, LatencySample]]:
-    """Yield (label, start times, end times, failure flags, mask, latencies) for the ended requests of each workload.
-
-    The mask selects the workload's rows in the table of unfinished work.
-    """
-    kinds_of_load = Counter(requests.load for requests in run.requests)
-    ends_as, loads = (column.astype(object) for column in run.columns(Unfinished.kind, "ends_as", "load"))
-    for load, kind, rows in run.requests:
-        label = load if kinds_of_load[load] == 1 else f"{load} ({kind})"
-        start_s, end_s = run.columns(kind, "start_s", "time_s")
-        sample = sample_latencies(run.tables, kind, select(run.facts[kind], np.isin(np.arange(len(end_s)), rows)))
-        yield (
-            label,
-            start_s[rows],
-            end_s[rows],
-            failed(run.facts[kind])[rows],
-            (ends_as == kind) & (loads == load),
-            sample,
-        )
-    if _PLAIN_REQUEST in run.facts:
-        start_s, end_s = run.columns(_PLAIN_REQUEST, "arrived_s", "time_s")
-        sample = sample_latencies(run.tables, _PLAIN_REQUEST, run.facts[_PLAIN_REQUEST], "arrived_s")
-        yield _PLAIN_REQUEST, start_s, end_s, failed(run.facts[_PLAIN_REQUEST]), ends_as == _PLAIN_REQUEST, sample
-
-
 def _requests(run: StoredRun) -> Iterator[Curves]:
     edges = _edges(run)
-    widths_s = np.diff(edges)
-    ended, errors, slowest, medians, in_flight = {}, {}, {}, {}, {}
-    open_s, open_counts = run.columns(Unfinished.kind, "start_s", "count")
-    for label, start_s, end_s, is_failed, is_open, sample in _loads(run):
-        ended[label] = series.counts(end_s[~is_failed], edges) / widths_s
-        errors[label] = series.counts(end_s[is_failed], edges) / widths_s
-        medians[label] = trace_percentile(sample, edges, 50).y
+    kinds = [*dict.fromkeys(requests.kind for requests in run.requests), *binned_kinds(run.facts)]
+    served: dict[str, Floats] = {}
+    errors, slowest, medians, in_flight = {}, {}, {}, {}
+    for load, _, requests in collect_loads(run.tables, kinds, edges.tolist()):
+        outcomes = requests.count_rejections_as_failures()
+        served.update(_trace_answers(load, outcomes, edges))
+        errors[load] = trace_rate(outcomes, outcomes.failed, edges).y[:-1]
+        sample = LatencySample.of(requests)
+        medians[load] = trace_percentile(sample, edges, 50).y
         # A request that had not ended counts at the end of the run, with its age.
-        all_end_s = np.append(end_s, np.full(int(is_open.sum()), run.duration_s))
-        all_start_s = np.append(start_s, open_s[is_open])
-        slowest[label] = np.fmax(
-            series.window_largest(all_end_s, all_end_s - all_start_s, edges),
-            trace_percentile(sample, edges, 100).y,
-        )
-        steps = np.concatenate([np.ones(len(end_s)), open_counts[is_open], -np.ones(len(end_s))])
-        in_flight[label] = series.peaks(np.append(all_start_s, end_s), steps, edges)
-    for kind in binned_kinds(run.facts):
-        binned = with_bins(run.tables, edges)
-        for label in sorted(set(run.facts[kind + BIN_SUFFIX]["load"])):
-            own = rows_with(binned.columns(kind), load=label)
-            end_s, took_s, is_failed, counts = own["time_s"], own["time_s"] - own["start_s"], failed(own), weights(own)
-            ended[label] = series.counts(end_s, edges, counts * ~is_failed) / widths_s
-            served = series.Series(edges, np.append(ended[label], 0.0))
-            served = series.add_sampling_error(served, select(own, ~is_failed), "weight")
-            if served.low is not None and served.high is not None:
-                ended[f"{label}, 95 % low"] = served.low[:-1]
-                ended[f"{label}, 95 % high"] = served.high[:-1]
-            errors[label] = series.counts(end_s, edges, counts * is_failed) / widths_s
-            sample = sample_latencies(binned, kind, own)
-            medians[label] = trace_percentile(sample, edges, 50).y
-            slowest[label] = trace_percentile(sample, edges, 100).y
-            # The mean, by Little's law: histograms do not show the peak.
-            in_flight[label] = series.counts(end_s, edges, counts * took_s) / widths_s
-    yield Curves("Requests served", "/s", edges[:-1], ended)
+        longest_s = series.window_largest(requests.end_s, requests.end_s - requests.start_s, edges)
+        slowest[load] = np.fmax(longest_s, trace_percentile(sample, edges, 100).y)
+        in_flight[load] = _count_in_flight(requests, edges)
+    yield Curves("Requests served", "/s", edges[:-1], served)
     yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
     yield Curves("Slowest request", "s", edges[:-1], slowest, is_log=True)
     yield Curves("Median latency", "s", edges[:-1], medians, is_log=True)
     yield Curves("Requests in flight", "", edges[:-1], in_flight)
+
+
+def _trace_answers(load: str, requests: LoadRequests, edges: Floats) -> Iterator[tuple[str, Floats]]:
+    """Yield the labels and values of a load's answers per second, and of their sampling error if there is one."""
+    answered = requests.answered
+    rate = trace_rate(requests, answered, edges)
+    if requests.weight is not None and requests.simulated is not None:
+        bins = {"time_s": requests.end_s, "weight": requests.weight, "simulated": requests.simulated}
+        rate = series.add_sampling_error(rate, select(bins, answered), "weight")
+    for label, values in ((load, rate.y), (f"{load}, 95 % low", rate.low), (f"{load}, 95 % high", rate.high)):
+        if values is not None:
+            yield label, values[:-1]
+
+
+def _count_in_flight(requests: LoadRequests, edges: Floats) -> Floats:
+    """Return the peak in each window. Histograms do not show it, and get the mean by Little's law."""
+    ended = ~requests.in_flight
+    end_s = requests.end_s[ended]
+    if requests.weight is not None:
+        return series.counts(end_s, edges, requests.weights(ended) * requests.lasted_s(ended)) / np.diff(edges)
+    steps = np.append(np.ones(len(requests.start_s)), -np.ones(len(end_s)))
+    return series.peaks(np.append(requests.start_s, end_s), steps, edges)
 
 
 def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, dict[str, Floats]]:

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from feitian_sim.experiments.answer.requests import classify_requests
-from feitian_sim.kernel.columns import among, blocks, peek, row_count, select
-from feitian_sim.kernel.metric import Column, Floats, Tables, rows
-from feitian_sim.kernel.request_bins import request_count, weights, with_bins
-from feitian_sim.kernel.request_latency import dropped_in_flight, has_requests, loads_of
+from feitian_sim.kernel.columns import blocks
+from feitian_sim.kernel.metric import Column, Floats
 from feitian_sim.report.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
 
 if TYPE_CHECKING:
@@ -34,63 +31,28 @@ class LatencySample(NamedTuple):
     #: The latency of these rows is a lower bound.
     failed: Column
     #: The true starts of the failed rows.
-    failed_start_s: Floats = np.zeros(0)
+    failed_start_s: Floats
     #: The starts of the requests that had not ended with the run. They are in none of the other arrays.
-    open_start_s: Floats = np.zeros(0)
+    open_start_s: Floats
 
     @classmethod
     def of(cls, requests: LoadRequests) -> LatencySample:
-        """Return the latencies of one load's single requests."""
+        """Return the latencies of one load's requests. Failures count as in :meth:`Durations.with_failures`."""
         ended = ~requests.in_flight
         repeats = requests.weights(ended)
-        sample = cls(requests.end_s[ended], requests.lasted_s(ended), repeats, repeats, requests.failed[ended])
-        return _count_failures_as_slowest(sample, requests.start_s[requests.in_flight])
-
-
-def sample_latencies(run: Tables, fact: str, chosen: Mapping[str, Column], start: str = "start_s") -> LatencySample:
-    """Return the latencies of the ``chosen`` rows of the table ``fact``, whose column ``start`` has the start times.
-
-    Failures count as in :meth:`Durations.with_failures`, and a load's dropped arrivals in proportion to its chosen rows.
-    """
-    if not row_count(chosen):
-        return LatencySample(np.zeros(0), np.zeros(0), weights({}), weights({}), np.zeros(0, dtype=np.bool_))
-    open_start_s = _list_open_starts_s(run, fact, chosen)
-    ok, failed = classify_requests(fact, chosen)
-    ended, failed = select(chosen, ok | failed), failed[ok | failed]
-    end_s = ended["time_s"]
-    parts = [(end_s, end_s - peek(ended, start), weights(ended), ended.get("simulated", weights(ended)), failed)]
-    dropped = dropped_in_flight(run)
-    for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(fact, chosen) else ():
-        part, whole = (request_count(select(table, loads_of(table) == load)) for table in (chosen, run.columns(fact)))
-        if part:
-            arrivals = rows(dropped, load=load)
-            counts = np.diff(np.rint(np.cumsum(weights(arrivals)) * (part / whole)), prepend=0).astype(np.int64)
-            times_s, counts = arrivals["time_s"][counts > 0], counts[counts > 0]
-            parts.append((times_s, np.zeros(len(counts)), counts, counts, np.ones(len(counts), dtype=np.bool_)))
-    sample = LatencySample(*(parts[0] if len(parts) == 1 else map(np.concatenate, zip(*parts, strict=True))))
-    return _count_failures_as_slowest(sample, open_start_s)
-
-
-def _count_failures_as_slowest(sample: LatencySample, open_start_s: Floats) -> LatencySample:
-    sample = sample._replace(
-        failed_start_s=sample.end_s[sample.failed] - sample.latency_s[sample.failed],
-        open_start_s=open_start_s,
-    )
-    slowest_s = np.max(sample.latency_s, where=~sample.failed | sample.failed.all(), initial=0.0)
-    np.maximum(sample.latency_s, slowest_s, out=sample.latency_s, where=sample.failed)
-    return sample
-
-
-def _list_open_starts_s(run: Tables, fact: str, chosen: Mapping[str, Column]) -> Floats:
-    """Return the starts of the unfinished requests that have the loads and operations of the ``chosen`` rows."""
-    unfinished = rows(run.columns("run.unfinished"), ends_as=fact)
-    if row_count(unfinished) and has_requests(fact, chosen):
-        loads = tuple(dict.fromkeys(loads_of(chosen)))
-        unfinished = rows(unfinished, load=loads)
-        ended = with_bins(run).columns(fact)
-        if "op" in chosen and np.count_nonzero(among(loads_of(ended), loads)) > row_count(chosen):
-            unfinished = rows(unfinished, what=tuple(dict.fromkeys(peek(chosen, "op"))))
-    return np.repeat(unfinished["start_s"], unfinished["count"]) if row_count(unfinished) else np.zeros(0)
+        failed = requests.failed[ended]
+        latency_s = requests.lasted_s(ended)
+        slowest_s = np.max(latency_s, where=~failed | failed.all(), initial=0.0)
+        np.maximum(latency_s, slowest_s, out=latency_s, where=failed)
+        return cls(
+            end_s=requests.end_s[ended],
+            latency_s=latency_s,
+            weights=repeats,
+            simulated=repeats if requests.simulated is None else requests.simulated[ended],
+            failed=failed,
+            failed_start_s=requests.start_s[requests.failed],
+            open_start_s=requests.start_s[requests.in_flight],
+        )
 
 
 def trace_percentile(sample: LatencySample, windows: Floats, percent: float) -> Series:

@@ -18,7 +18,7 @@ from matplotlib.lines import Line2D
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.metric import Column
 from feitian_sim.kernel.plugin_metrics import describe_plugin_metric
-from feitian_sim.report.axis_units import Scale, latency, scale_of
+from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, Scale, latency, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.latency_samples import FAILURES_NOTE
 from feitian_sim.report.run_curves import PERCENTS, SHARES, Quantiles, RunCurves
@@ -35,9 +35,7 @@ _MARKERS = 6
 _LABEL_CHARACTERS = 18
 #: With more variants, the latency over time has only the p99.
 _MAX_VARIANTS_WITH_MEDIAN = 3
-_PERCENT, _PER_S = Scale(0.01, "%"), Scale(1.0, "1/s")
-#: Durations that differ by more than this factor are shown on a logarithmic axis.
-_LOG_RANGE = 20.0
+_PER_S = Scale(1.0, "1/s")
 #: A key changes the offered load if it changes a load's throughput by this factor.
 _LOAD_RANGE = 1.2
 _NO_REQUESTS = Omitted("no load has several requests, of which one has ended")
@@ -97,7 +95,7 @@ def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
 def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
     """Fit an axis to the lines. Bands are cut off: those of a few runs can be many times as wide."""
     values = values_s[values_s > 0] / (panel.x_scale if which == "x" else panel.y_scale).factor
-    if len(values) and values.max() > _LOG_RANGE * values.min():
+    if len(values) and values.max() > LOG_RANGE * values.min():
         panel.set_logarithmic(which, values.min() / 1.3, values.max() * 1.3)
     else:
         panel.axes.set(**{f"{which}lim": (0, 1.1 * values.max(initial=0) or 1)})
@@ -105,7 +103,7 @@ def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -
 
 def _scale_durations(values_s: Floats) -> Scale:
     low_s, high_s = np.min(values_s, where=values_s > 0, initial=np.max(values_s)), float(np.max(values_s))
-    return latency((low_s * high_s) ** 0.5) if high_s > _LOG_RANGE * low_s else scale_of("s", high_s)
+    return latency((low_s * high_s) ** 0.5) if high_s > LOG_RANGE * low_s else scale_of("s", high_s)
 
 
 # Curves over time
@@ -347,7 +345,7 @@ def _draw_distributions(
             curves = {point: _trace_distribution(runs, is_tail) for point, runs in samples.items()}
             # The slowest hundredth would squeeze the rest of a CDF.
             values_s = np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
-            panel = builder.panel(name, _scale_durations(values_s), _PERCENT, y_label)
+            panel = builder.panel(name, _scale_durations(values_s), PERCENT, y_label)
             panel.min_named = 1 if variants.axes else 2
             for number, (point, (series, is_bound)) in enumerate(curves.items()):
                 line = panel.line(variants.format_values(point), series, variants.get_style(point), spread="x-band")

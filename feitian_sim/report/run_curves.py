@@ -19,7 +19,7 @@ from feitian_sim.kernel.plugin_metrics import PluginSample
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.report.axis_units import round_window_s
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate, operation_rate
-from feitian_sim.report.latency_samples import LatencySample, sample_latencies, trace_percentile
+from feitian_sim.report.latency_samples import LatencySample, trace_percentile
 from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import read_document
 from feitian_sim.report.series import Floats, Series, add_sampling_error, counts, edges, held, step_series, window_largest
@@ -165,14 +165,16 @@ def _reduce_steps(times_s: Floats, values: Floats, curves: RunCurves) -> Series:
 
 def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> None:
     windows = {needed: _divide_run(run, count) for needed, count in _ANSWER_WINDOWS.items()}
-    cuts_s = np.unique(np.concatenate([*windows.values(), [run.warmup_s]])).tolist()
+    # Histograms are divided at the edges of all windows that a load may get.
+    of_percentiles = [_divide_run(run, count) for count in range(_MIN_PERCENTILE_WINDOWS, _RATE_WINDOWS + 1)]
+    cuts_s = np.unique(np.concatenate([*windows.values(), *of_percentiles])).tolist()
     for load, kinds, requests in collect_loads(run, request_kinds, cuts_s):
         count = requests.count(np.ones_like(requests.failed))
         is_of_pangu = _OPERATION in kinds or run.count("pangu.progress", load=load) > 0
         if is_of_pangu or (kinds and count > 1):
             curves.loads.append(load)
         own = next(edges_s for needed, edges_s in windows.items() if count >= needed)
-        curves.request_rates[load] = _trace_answers(requests, own)
+        curves.request_rates[load] = trace_rate(requests, requests.count_rejections_as_failures().answered, own)
         if _OPERATION in kinds or not kinds:
             curves.byte_rates[load] = _trace_bytes(run, load)
         if (stats := measure_after_warmup(requests)) is not None:
@@ -181,9 +183,9 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
             _add_latencies(curves, run, load, requests)
 
 
-def _trace_answers(requests: LoadRequests, windows: Floats) -> Series:
-    answered = requests.count_rejections_as_failures().answered
-    ended = counts(requests.end_s[answered], windows, None if requests.weight is None else requests.weights(answered))
+def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Series:
+    """Return the steps of how many requests of the mask ``chosen`` ended per second in each window."""
+    ended = counts(requests.end_s[chosen], windows, None if requests.weight is None else requests.weights(chosen))
     return step_series(windows, [ended / np.diff(windows)])
 
 
@@ -201,11 +203,7 @@ def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequ
     del durations  # Arrays of millions of requests are released as soon as possible.
     count = int(simulated or len(requests.end_s)) // _PERCENTILE_REQUESTS
     windows = _divide_run(run, min(max(count, _MIN_PERCENTILE_WINDOWS), _RATE_WINDOWS))
-    if simulated:
-        binned = with_bins(run, windows)
-        sample = sample_latencies(binned, _OPERATION, rows(binned.columns(_OPERATION), load=load))
-    else:
-        sample = LatencySample.of(requests)
+    sample = LatencySample.of(requests)
     failed = counts(sample.end_s[sample.failed], windows, sample.weights[sample.failed])
     failed_ratios = failed / np.maximum(counts(sample.end_s, windows, sample.weights if simulated else None), 1)
     for percent in PERCENTS:

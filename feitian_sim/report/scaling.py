@@ -15,7 +15,7 @@ import numpy as np
 from matplotlib.ticker import FixedLocator, NullFormatter, NullLocator
 
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.report.axis_units import Scale, rate
+from feitian_sim.report.axis_units import PERCENT, Scale, rate
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.series import Floats, Series
 from feitian_sim.report.style import BASELINE_GREY, BLUE, COLUMN_IN, DASHED, DOTTED, VERMILLION, SeriesStyle, paper_style
@@ -77,7 +77,7 @@ def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
 
 
 def _efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
-    panel = builder.panel("efficiency", Scale(1.0, "server"), Scale(0.01, "%"), "per server")
+    panel = builder.panel("efficiency", Scale(1.0, "server"), PERCENT, "per server")
     for operation, series in shown.items():
         each = series.y / series.x
         panel.line(operation, Series(series.x, each / each[0]), _STYLES[operation])

@@ -35,11 +35,6 @@ class Series:
     is_bound: Column | None = None
 
     @property
-    def measured_count(self) -> int:
-        """The number of points that have a value and are no bounds."""
-        return int(np.count_nonzero(np.isfinite(self.y if self.is_bound is None else self.y[~self.is_bound])))
-
-    @property
     def largest(self) -> float:
         """The largest finite value shown, 0 when there is none."""
         shown = self.y if self.high is None else np.concatenate([self.y, self.high])
@@ -78,18 +73,16 @@ def window_percentiles(
     values: Floats,
     window_edges: Floats,
     percent: float,
-    weights: Column | None = None,
-    samples: Column | None = None,
+    weights: Column,
+    samples: Column,
 ) -> Floats:
     """The percentile of the values in each window; NaN where there are too few values.
 
     A percentile p needs at least 1/(1-p) values: one hundred for p99. Each value counts as often as its entry in
-    ``weights``. If these are extrapolated, ``samples`` are the numbers of observations behind them, which must suffice.
+    ``weights``, which may be extrapolated. ``samples`` are the numbers of observations behind them, which must suffice.
     """
     needed = max(2, round(100 / (100 - percent)))
     result = np.full(len(window_edges) - 1, np.nan)
-    weights = np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
-    samples = weights if samples is None else samples
     if np.any(times_s[1:] < times_s[:-1]):
         order = np.argsort(times_s, kind="stable")
         times_s, values, weights, samples = times_s[order], values[order], weights[order], samples[order]

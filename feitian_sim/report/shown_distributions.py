@@ -14,7 +14,7 @@ from feitian_sim.experiments.answer.requests import find_distribution
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.metric import Durations, Metric
 from feitian_sim.kernel.shortfall import find_shortfall
-from feitian_sim.report.axis_units import Scale, scale_of
+from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted
 from feitian_sim.report.overlays import with_few_variants
 from feitian_sim.report.run_curves import SHARES
@@ -22,9 +22,6 @@ from feitian_sim.report.run_data import read_scenario
 from feitian_sim.report.series import Floats, Series, thinned
 from feitian_sim.report.style import paper_style
 from feitian_sim.report.variants import Variants
-
-#: Values that differ by more than this factor are shown on a logarithmic axis.
-_LOG_RANGE = 20.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,9 +113,9 @@ def _sort_and_thin(values: Floats, counts: Floats, total_count: int) -> _Sample:
 def _draw_panel(builder: FigureBuilder, variants: Variants, metric: Metric, samples: Mapping[Point, _Sample]) -> None:
     low = min(float(sample.values[0]) for sample in samples.values())
     high = max(float(sample.values[-1]) for sample in samples.values())
-    is_logarithmic = low > 0 and high > _LOG_RANGE * low
+    is_logarithmic = low > 0 and high > LOG_RANGE * low
     scale = scale_of(metric.unit, (low * high) ** 0.5 if is_logarithmic else high)
-    panel = builder.panel(metric.id, scale, Scale(0.01, "%"), "cumulative share")
+    panel = builder.panel(metric.id, scale, PERCENT, "cumulative share")
     panel.min_named = 1 if variants.axes else 2
     for point, sample in samples.items():
         shares = np.cumsum(sample.counts) / sample.total_count

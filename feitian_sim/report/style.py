@@ -104,11 +104,6 @@ def variant_style(number: int) -> SeriesStyle:
     return line if number < len(VARIANTS) else replace(line, marker=MARKERS[number % len(MARKERS)])
 
 
-def baseline(series_style: SeriesStyle) -> SeriesStyle:
-    """The style for the fault-free baseline: the same dashes, thin and grey."""
-    return SeriesStyle(BASELINE_GREY, series_style.dash, 0.7)
-
-
 @contextmanager
 def paper_style() -> Iterator[None]:
     """Style settings for drawing and saving figures inside this context."""

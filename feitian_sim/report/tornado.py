@@ -12,7 +12,7 @@ from feitian_sim.experiments.sensitivity.findings import Effect, Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.sensitivity.text import format_change
 from feitian_sim.experiments.settings import YOURS
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT, Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.run_data import read_document
@@ -53,7 +53,7 @@ def draw(findings: Findings, width_in: float | None = None) -> Drawing | Omitted
             builder.mark(f"setting {side}", Patch(color=colour))
         for label, effects in shown.items():
             is_relative = all(change.baseline != 0 for effect in effects for change in effect.changes.values())
-            scale = Scale(0.01, "%") if is_relative else Scale(1.0, findings.unit)
+            scale = PERCENT if is_relative else Scale(1.0, findings.unit)
             panel = builder.panel(label or "tornado", scale, Scale(1.0, ""), "")
             panel.axes.set_title(label, loc="left")
             panel.axes.set_xlabel(f"Change of {findings.label}" + (f" ({scale.unit})" if scale.unit else ""))

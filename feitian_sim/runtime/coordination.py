@@ -135,7 +135,6 @@ NUWA = Subsystem(
         ),
     ),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
-    is_failure="feitian_sim.nuwa.metrics:is_failure",
     load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
     periods=lambda tables: join_periods(
         "nuwa", "no leader", Effect.LEADERLESS, log_metrics.list_leaderless(tables, "nuwa")

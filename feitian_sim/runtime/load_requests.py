@@ -42,9 +42,10 @@ class LoadRequests:
     in_flight: Column
     #: The minimum time after which a request in flight is overdue.
     min_overdue_s: float = 0.0
-    #: For rows of histograms (``with_bins``): the number of requests that each stands for, and by how much their
-    #: times may differ from the row's. Only :meth:`of_any_kind` sets them.
+    #: For rows of histograms (``with_bins``): the number of requests that each stands for, how many of them were
+    #: simulated, and by how much their times may differ from the row's. Only :meth:`of_any_kind` sets them.
     weight: Column | None = None
+    simulated: Column | None = None
     spread_s: Floats | float = 0.0
     #: It ended with an error that the summary counts even if the service is not at fault, such as invalid SQL.
     rejected: Column | None = None
@@ -126,7 +127,7 @@ class LoadRequests:
         if dropped := rows(dropped_in_flight(tables), load=load):
             parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
             if "spread_s" in dropped:
-                bins[len(parts) - 1] = dropped
+                bins[len(parts) - 1] = {**dropped, "simulated": dropped["weight"]}
         if unfinished := rows(tables.columns("run.unfinished"), load=load):
             own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
             parts.append(
@@ -139,13 +140,13 @@ class LoadRequests:
         found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight)
         if not bins:
             return found
-        weight, spread_s = (
+        weight, simulated, spread_s = (
             np.concatenate(
                 [bins[at][name] if at in bins else np.full(len(part[0]), one) for at, part in enumerate(parts)]
             )
-            for name, one in (("weight", 1), ("spread_s", 0.0))
+            for name, one in (("weight", 1), ("simulated", 1), ("spread_s", 0.0))
         )
-        return replace(found, weight=weight, spread_s=spread_s)
+        return replace(found, weight=weight, simulated=simulated, spread_s=spread_s)
 
     def weights(self, chosen: Column) -> Column:
         """Return the number of requests that each row in the mask ``chosen`` stands for."""

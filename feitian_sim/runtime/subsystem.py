@@ -276,8 +276,6 @@ class Subsystem:
     decisions: Reference = lambda tables: ()
     #: Collects the :class:`~feitian_sim.runtime.load_requests.LoadRequests` of a run, for its metrics and the summary.
     requests: Reference | None = None
-    #: ``(error code) -> bool``: whether a request failed through the fault of the service. By default every error does.
-    is_failure: Reference | None = None
     #: Whether it runs wherever the subsystems that it needs run, also when the scenario does not name it.
     automatic: bool = False
     #: Whether the cell's operator has the permission ``admin`` on all its resources.

@@ -10,7 +10,7 @@ from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report import run_loads
-from feitian_sim.report.latency_samples import sample_latencies, trace_percentile
+from feitian_sim.report.latency_samples import LatencySample, trace_percentile
 from feitian_sim.report.run_loads import describe_loads, format_totals
 from feitian_sim.runtime.segment_stats import WindowStats
 from feitian_sim.scenario import build, load
@@ -36,11 +36,10 @@ def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle(
     start_s = np.append(np.arange(200) / 25, 12.0)
     run = tables(
         ace_page=_facts(start_s=start_s, time_s=np.append(start_s[:-1] + 0.1, 25), load=["web"] * 201, error=[""] * 201),
-        run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], count=[1]),
+        run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], what=["page"], count=[1]),
     )
-    curve = trace_percentile(
-        sample_latencies(run, "ace.page", run.columns("ace.page")), np.array([0.0, 10, 20, 30, 40, 100]), 99
-    )
+    sample = LatencySample.of(requests_of(run, "web", ["ace.page"], SUBSYSTEMS))
+    curve = trace_percentile(sample, np.array([0.0, 10, 20, 30, 40, 100]), 99)
     assert curve.y == pytest.approx([0.1, 8, 13, np.nan, 55], nan_ok=True)
     assert curve.is_bound.tolist() == [False, True, True, False, True]
 

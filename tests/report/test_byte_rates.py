@@ -4,8 +4,9 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import loads
-from feitian_sim.report import curves, latency_samples
+from feitian_sim.report import curves
 from feitian_sim.report.figures import goodput, repair
+from feitian_sim.report.latency_samples import LatencySample
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.tools.accuracy.figures import check_figures
@@ -103,7 +104,11 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
     _, result = _run(_SMALL, _PAUSE, "load[0].max_in_flight=10")
     median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
     assert median.y[(median.x > 15) & (median.x < 30)].tolist() == [slowest_s] * 3
-    assert np.nanmax(collect_curves(result)["Median latency"].values["readers"]) == slowest_s
+    plots = collect_curves(result)
+    assert np.nanmax(plots["Median latency"].values["readers"]) == slowest_s
+    failures = plots["Requests failed"]
+    dropped_count = result.tables.count("workloads.dropped")
+    assert failures.values["readers"].sum() * failures.times_s[1] == pytest.approx(dropped_count)
 
 
 @pytest.mark.parametrize(
@@ -112,8 +117,8 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         ((_SMALL, _PAUSE), loads, "measure", lambda groups: groups[-1:] * len(groups), "hides an outage"),
         (
             (_SMALL, _PAUSE, _IMPATIENT),
-            latency_samples,
-            "_count_failures_as_slowest",
+            LatencySample,
+            "of",
             lambda sample: sample._replace(latency_s=np.where(sample.failed, 1e-3, sample.latency_s)),
             "leaves out failed",
         ),

@@ -19,8 +19,9 @@ def test_an_instant_at_the_end_of_the_run_is_counted() -> None:
 def test_a_percentile_needs_enough_values_to_make_it_up() -> None:
     times, values = np.linspace(0, 9.99, 150), np.arange(150.0)
     windows = np.array([0.0, 7.0, 10.0])
-    assert np.isfinite(window_percentiles(times, values, windows, 99)).tolist() == [True, False]
-    assert np.isfinite(window_percentiles(times, values, windows, 95)).tolist() == [True, True]
+    ones = np.ones(150, dtype=np.int64)
+    assert np.isfinite(window_percentiles(times, values, windows, 99, ones, ones)).tolist() == [True, False]
+    assert np.isfinite(window_percentiles(times, values, windows, 95, ones, ones)).tolist() == [True, True]
 
 
 def test_a_value_is_held_until_the_next_is_known() -> None:

@@ -6,18 +6,14 @@ needs no declaration to appear in the summary.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
-import numpy as np
-
-from feitian_sim.kernel.columns import among, peek, row_count
 from feitian_sim.kernel.incident import divide
-from feitian_sim.kernel.metric import Column, Durations, Metric, Tables
+from feitian_sim.kernel.metric import Durations, Metric, Tables
 from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.kernel.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
-from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -56,16 +52,3 @@ def measure_durations(metric: str, tables: Tables) -> Durations | None:
     """Return the sample behind the statistics of a metric of durations; None if it is empty."""
     sample = library().split(f"{metric}.p50")[0].compute(tables)
     return sample if isinstance(sample, Durations) and len(sample) else None
-
-
-def classify_requests(kind: str, ended: Mapping[str, Column]) -> tuple[Column, Column]:
-    """Return masks of the facts of ``kind`` that succeeded, and of those that latency metrics count as failures.
-
-    A request that was rightly rejected, for a missing key for example, is in neither.
-    """
-    if "ok" in ended or "error" not in ended:
-        ok = peek(ended, "ok").astype(np.bool_) if "ok" in ended else np.ones(row_count(ended), dtype=np.bool_)
-        return ok, ~ok
-    rules = (system.is_failure for system in SUBSYSTEMS if kind.startswith(f"{system.name}."))
-    is_failure, errors = next((resolved(rule) for rule in rules if rule), bool), peek(ended, "error")
-    return errors == "", among(errors, [code for code in dict.fromkeys(errors) if code and is_failure(code)])

@@ -42,35 +42,30 @@ _STATES: Mapping[str, SeriesStyle] = MappingProxyType(
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw the instances of web applications over time."""
+    """Draw the instances of web applications: healthy ones by version, and the others by state."""
     if not any(run.count(_SAMPLED) for run in data.runs):
         return Omitted("there is no web application: there is no ace.sampled")
-    builder = FigureBuilder([2.0], width_in)
-    with paper_style():
-        _instances_panel(builder, data)
-    draw_timeline(builder, data)
-    caption = "Instances of each version that routers find healthy, and those that start, are unhealthy, or leave."
-    return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
-
-
-def _instances_panel(builder: FigureBuilder, data: RunData) -> None:
-    """Draw healthy instances by version and other instances by state, omitting states that never occurred."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
-    panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
     lines = [
         (f"{application} {version}", "healthy", {"application": application, "version": version}, SeriesStyle(colour))
         for (application, version), colour in zip(_versions(runs), cycle(_VERSIONS), strict=False)
     ]
-    largest = 1.0
-    for name, state, chosen, series_style in (
-        *lines,
-        *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
-    ):
-        series = held_over_runs([_instances(run, chosen, state) for run in runs])
-        if series.largest:
-            panel.line(name, series, series_style, steps=True)
-            largest = max(largest, series.largest)
-    panel.axes.set_ylim(0, 1.15 * largest)
+    builder = FigureBuilder([2.0], width_in)
+    with paper_style():
+        panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
+        largest = 1.0
+        for name, state, chosen, series_style in (
+            *lines,
+            *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
+        ):
+            series = held_over_runs([_instances(run, chosen, state) for run in runs])
+            if series.largest:
+                panel.line(name, series, series_style, steps=True)
+                largest = max(largest, series.largest)
+        panel.axes.set_ylim(0, 1.15 * largest)
+    draw_timeline(builder, data)
+    caption = "Instances of each version that routers find healthy, and those that start, are unhealthy, or leave."
+    return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
 
 
 def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:

@@ -5,14 +5,12 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale, run_time
+from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, Scale, run_time
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
 from feitian_sim.report.style import BLUE, VERMILLION, SeriesStyle, paper_style
 
-#: Values that differ by more than this are shown on a logarithmic axis.
-_LOG_RANGE = 20.0
 #: Minimum width of a linear axis, as a share of its values.
 _MIN_SPAN = 0.1
 
@@ -32,12 +30,12 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     scale = run_time(float(np.percentile(times_s, 90)))
     builder = FigureBuilder([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
     with paper_style():
-        panel = builder.panel("completion", scale, Scale(0.01, "%"), "jobs finished")
+        panel = builder.panel("completion", scale, PERCENT, "jobs finished")
         some = f", {len(lasted_s):,} more had not ended" if len(lasted_s) else ""
         _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
         panel.axes.set_xlabel(f"time from submission to the end ({scale.unit})")
         if len(slowdowns):
-            below = builder.panel("slowdown", Scale(1.0, ""), Scale(0.01, "%"), "jobs slowed less")
+            below = builder.panel("slowdown", Scale(1.0, ""), PERCENT, "jobs slowed less")
             _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
             below.axes.set_xlabel("slowdown (times the critical path)")
     return builder.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
@@ -48,7 +46,7 @@ def _distribution(
 ) -> None:
     x, share = shares(values, np.zeros(0) if lasted is None else lasted)
     panel.line(label, Series(*thinned(x, share)), series_style, steps=True)
-    if x[-1] > _LOG_RANGE * max(1e-9, float(x[0])):
+    if x[-1] > LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
     elif panel.x_scale.unit:

@@ -10,17 +10,16 @@ import numpy as np
 from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.metric import AtLeast, kind_of, without_kind
-from feitian_sim.report.axis_units import Scale, scale_of
+from feitian_sim.report.axis_units import PERCENT, Scale, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import CYCLE, PAGE_IN, SeriesStyle, paper_style
 
-_PERCENT = Scale(0.01, "%")
 #: The panels from left to right: metric, name, and the scale where it does not follow from the values.
 _PANELS: tuple[tuple[str, str, Scale | None], ...] = (
-    ("shennong.recall_ratio", "faults noticed", _PERCENT),
-    ("shennong.precision_ratio", "alarms that were true", _PERCENT),
+    ("shennong.recall_ratio", "faults noticed", PERCENT),
+    ("shennong.precision_ratio", "alarms that were true", PERCENT),
     ("shennong.detect_s.p50", "time to detect, median", None),
     ("shennong.false_alarms_per_machine_day", "false alarms", Scale(1.0, "per machine and day")),
 )
@@ -123,7 +122,7 @@ def _axes(panel: Panel, name: str, rows: list[str]) -> None:
     axes.set_ylim(len(rows) - 0.5, -0.5)
     axes.set_xlabel(f"{name}\n({panel.x_scale.unit})")
     axes.xaxis.set_major_locator(MaxNLocator(nbins=4, steps=[1, 2, 2.5, 5, 10]))
-    if panel.x_scale is _PERCENT:
+    if panel.x_scale is PERCENT:
         axes.set_xlim(0, 100)
     else:
         # Without data, the axis still starts at 0 like the others.

@@ -9,13 +9,12 @@ import numpy as np
 from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.metric import Column
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT, Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, natural_order
 from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, SOLID, VERMILLION, SeriesStyle, paper_style
 
-_PERCENT = Scale(0.01, "%")
 #: With more machines, smaller points are drawn, so that neighbours do not overlap.
 _POINTS = 150
 #: One colour per kind of machine, for both before and after. With a single kind, before and after have their own colours.
@@ -46,7 +45,7 @@ def _kinds(data: RunData, names: list[str]) -> list[str]:
 
 
 def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str]) -> None:
-    panel = builder.panel("machines", Scale(1.0, "machine"), _PERCENT, "disk use")
+    panel = builder.panel("machines", Scale(1.0, "machine"), PERCENT, "disk use")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
     styles = (SeriesStyle(BLUE, "none", 0, "o"), SeriesStyle(VERMILLION, "none", 0, "x"))

@@ -8,7 +8,7 @@ from types import MappingProxyType
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT, Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.operations import window_edges
 from feitian_sim.report.run_data import RunData
@@ -28,7 +28,7 @@ from feitian_sim.report.style import (
 from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _SAMPLED = "ecs.sampled"
-_COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
+_COUNT = Scale(1.0, "")
 #: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
 _HOSTS = MappingProxyType(
     {
@@ -60,7 +60,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         _sampled(builder, data, "hosts", _COUNT, _HOSTS)
         _sampled(builder, data, "instances", _COUNT, {"instances": ("instances", "", CYCLE[0])})
-        _sampled(builder, data, "share of hosts", _PERCENT, _SHARES)
+        _sampled(builder, data, "share of hosts", PERCENT, _SHARES)
         for label, series in few.items():
             panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
             panel.line(panel.name, series, CYCLE[1], steps=True)

@@ -9,7 +9,7 @@ from matplotlib.ticker import LogLocator, NullFormatter
 
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.report.axis_units import Scale, amount, run_time
+from feitian_sim.report.axis_units import PERCENT, Scale, amount, run_time
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.completion import shares
 from feitian_sim.report.run_data import RunData
@@ -77,7 +77,7 @@ def _label(rounds: int, down_s: float) -> str:
 
 
 def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
-    panel = builder.panel("durations", Scale(1.0, "s"), Scale(0.01, "%"), "migrations")
+    panel = builder.panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
     for label, values, series_style in (("instance down", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
         panel.line(label, Series(*thinned(*shares(values, np.zeros(0)))), series_style, steps=True)
     panel.axes.set_xscale("log")

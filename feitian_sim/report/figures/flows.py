@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.axis_units import Scale, latency
+from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, latency
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
@@ -14,8 +14,6 @@ _ALL = SeriesStyle(BLUE)
 _BY_SIZE = (SeriesStyle(VERMILLION, (0, (4, 1.5))), SeriesStyle("#009E73", (0, (1, 1.2)), 1.4))
 #: Flows below and above this size have separate curves: short flows wait, long flows share.
 _SHORT_BYTES = 1_000_000
-#: Times that differ by more than this are shown on a logarithmic axis.
-_LOG_RANGE = 20.0
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
@@ -28,14 +26,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     scale = latency(float(np.median(times_s)))
     builder = FigureBuilder([2.3], width_in)
     with paper_style():
-        panel = builder.panel("flows", scale, Scale(0.01, "%"), "flows completed")
+        panel = builder.panel("flows", scale, PERCENT, "flows completed")
         panel.line(f"all {len(times_s) + unfinished:,} flows", _distribution(times_s, unfinished), _ALL, steps=True)
         short = sizes < _SHORT_BYTES
         parts = (("below 1 MB", times_s[short]), ("1 MB and more", times_s[~short]))
         for (label, part), series_style in zip(parts, _BY_SIZE, strict=True):
             if 0 < len(part) < len(times_s):
                 panel.line(label, _distribution(part), series_style, steps=True)
-        if times_s.max() > _LOG_RANGE * times_s.min():
+        if times_s.max() > LOG_RANGE * times_s.min():
             panel.axes.set_xscale("log")
             panel.axes.xaxis.set_major_formatter(PLAIN)
         else:

@@ -14,7 +14,7 @@ from feitian_sim.report import overlays
 from feitian_sim.report.figure_builder import Drawing, Omitted, get_active_layout
 from feitian_sim.report.run_curves import RunCurves
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import CYCLE, SeriesStyle, baseline
+from feitian_sim.report.style import BASELINE_GREY, CYCLE, SeriesStyle
 from feitian_sim.report.variants import SweepAxis, Variants
 
 _BASE, _BASELINE = Point((("runs", "base"),)), Point((("runs", "baseline"),))
@@ -52,7 +52,7 @@ class RunVariants(Variants):
 
     def get_style(self, point: Point) -> SeriesStyle:
         """Return the style of a line."""
-        return baseline(CYCLE[0]) if point == _BASELINE else CYCLE[0]
+        return SeriesStyle(BASELINE_GREY, width=0.7) if point == _BASELINE else CYCLE[0]
 
     def describe_runs(self) -> str:
         """Return the sentences of a caption on the runs behind each line."""

@@ -8,14 +8,13 @@ from types import MappingProxyType
 import numpy as np
 
 from feitian_sim.kernel.metric import Column, Tables
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, held, over_runs
 from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
-_PERCENT = Scale(0.01, "%")
 #: Panels: the sample columns that are summed, and the machine's capacity column that they are divided by.
 _PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = MappingProxyType(
     {
@@ -45,7 +44,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([1.25] * len(shown), width_in)
     with paper_style():
         for part, found in shown.items():
-            panel = builder.panel(part.replace(" ", "-"), time_scale(data), _PERCENT, part)
+            panel = builder.panel(part.replace(" ", "-"), time_scale(data), PERCENT, part)
             largest = 0.0
             for place, name in enumerate(names):
                 sampled = [of_run[name] for of_run in found if name in of_run]

@@ -13,6 +13,7 @@ from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _PROJECTS = "odps.projects"
+_LINES = {"running": ("running", CYCLE[0]), "waiting for the quota": ("waiting", CYCLE[1])}
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
@@ -21,19 +22,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there is no ODPS: there is no odps.projects")
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        _queries_panel(builder, data)
+        panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
+        for label, (column, series_style) in _LINES.items():
+            series = held_over_runs([_summed(run, column) for run in data.runs])
+            panel.line(label, series, series_style, steps=True)
+        panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "The queries whose jobs run, and those that wait for others of their project."
     return builder.finish("queries", "Queries of ODPS", caption + format_runs(data))
-
-
-def _queries_panel(builder: FigureBuilder, data: RunData) -> None:
-    """Draw the numbers of running and waiting queries, summed over all projects."""
-    panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
-    for label, column, series_style in (("running", "running", CYCLE[0]), ("waiting for the quota", "waiting", CYCLE[1])):
-        series = held_over_runs([_summed(run, column) for run in data.runs])
-        panel.line(label, series, series_style, steps=True)
-    panel.axes.set_ylim(bottom=0)
 
 
 def _summed(run: Tables, column: str) -> tuple[Floats, Floats]:

@@ -20,18 +20,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw the bytes that OSS stores over time."""
     if not any(run.count(_SPACE) for run in data.runs):
         return Omitted("there is no object store: there is no oss.space")
+    curves = {label: sampled(data, _SPACE, column) for label, (column, _) in _BYTES.items()}
+    scale = amount(max(series.largest for series in curves.values()))
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        _space(builder, data)
+        panel = builder.panel("space", time_scale(data), scale, "bytes")
+        for label, series in curves.items():
+            panel.line(label, series, _BYTES[label][1])
+        panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Bytes in the files of the store, without replicas, and those of them that belong to objects."
     return builder.finish("objects", "Stored objects", caption + format_runs(data))
-
-
-def _space(builder: FigureBuilder, data: RunData) -> None:
-    curves = {label: sampled(data, _SPACE, column) for label, (column, _) in _BYTES.items()}
-    scale = amount(max(series.largest for series in curves.values()))
-    panel = builder.panel("space", time_scale(data), scale, "bytes")
-    for label, series in curves.items():
-        panel.line(label, series, _BYTES[label][1])
-    panel.axes.set_ylim(bottom=0)

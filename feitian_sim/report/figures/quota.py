@@ -6,7 +6,7 @@ import numpy as np
 from matplotlib.lines import Line2D
 
 from feitian_sim.kernel.metric import rows
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series, held_over_runs
@@ -25,7 +25,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there were fewer than two quota groups: there is no fuxi.quota of a second one")
     builder = FigureBuilder([2.1], width_in)
     with paper_style():
-        panel = builder.panel("quota", time_scale(data), Scale(0.01, "%"), "dominant share")
+        panel = builder.panel("quota", time_scale(data), PERCENT, "dominant share")
         panel.min_named = 1
         for group, series_style in zip(groups, CYCLE, strict=False):
             guaranteed = _series(data, group, "guaranteed_ratio")

@@ -19,21 +19,16 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw the replication lag of read replicas over time."""
     if not any(run.count(_LAG, is_replica=True) for run in data.runs):
         return Omitted("no database has a read replica")
-    builder = FigureBuilder([2.0], width_in)
-    with paper_style():
-        _lag_panel(builder, data)
-    draw_timeline(builder, data)
-    caption = "The self-reported lag of the read replica that is furthest behind."
-    return builder.finish("databases", "Lag of read replicas", caption + format_runs(data))
-
-
-def _lag_panel(builder: FigureBuilder, data: RunData) -> None:
-    """Draw the maximum replication lag of any read replica over time."""
     sampled_s = np.unique(np.concatenate([run.column(_LAG, "time_s") for run in data.runs]))
     edges = np.append(sampled_s, data.duration_s)
     found = [rows(run.columns(_LAG), is_replica=True) for run in data.runs]
     largest = [window_largest(samples["time_s"], samples["lag_s"], edges) for samples in found if samples]
     series = over_runs(sampled_s, largest)
-    panel = builder.panel("lag", time_scale(data), latency(series.largest), "replica lag")
-    panel.line("of the replica furthest behind", series, CYCLE[0])
-    panel.axes.set_ylim(bottom=0)
+    builder = FigureBuilder([2.0], width_in)
+    with paper_style():
+        panel = builder.panel("lag", time_scale(data), latency(series.largest), "replica lag")
+        panel.line("of the replica furthest behind", series, CYCLE[0])
+        panel.axes.set_ylim(bottom=0)
+    draw_timeline(builder, data)
+    caption = "The self-reported lag of the read replica that is furthest behind."
+    return builder.finish("databases", "Lag of read replicas", caption + format_runs(data))

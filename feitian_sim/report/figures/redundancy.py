@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.loads import RunVariants
 from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import RunData
@@ -30,7 +30,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("redundancy", title, caption(data) + RunVariants(data, False).describe_runs())
 
 
-def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
+def redundancy_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw the panel that counts chunks by their number of missing replicas."""
     shown = {level: _chunks(data, level) for level in levels(data)}
     groups, part = ("stripes", "piece") if _is_coded(data) else ("chunks", "replica")
@@ -43,7 +43,6 @@ def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
         panel.counts_by_decade(max(peaks))
     else:
         panel.axes.set_ylim(bottom=0)
-    return panel
 
 
 def levels(data: RunData) -> tuple[int, ...]:

@@ -7,7 +7,7 @@ import numpy as np
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.byte_rates import copy_rate
-from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.operations import byte_windows, sampled, window_edges
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, average_steps, peaks, step_series, window_of
@@ -47,14 +47,13 @@ def repaired(data: RunData) -> bool:
     return any(run.count("pangu.repair") or run.count("hardware.transferred", purpose="repair") for run in data.runs)
 
 
-def repair_panel(builder: FigureBuilder, data: RunData) -> Panel:
+def repair_panel(builder: FigureBuilder, data: RunData) -> None:
     """The panel of repair throughput."""
     windows = byte_windows(data)
     series = average_steps([step_series(windows, [copy_rate(run, "repair", windows)]) for run in data.runs])
     panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair")
     panel.line("repair", series, _RATE, steps=True)
     panel.axes.set_ylim(bottom=0)
-    return panel
 
 
 def _backlog(run: Tables, windows: Floats) -> Floats:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.axis_units import PERCENT
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held_over_runs
@@ -24,7 +24,6 @@ from feitian_sim.report.style import (
 from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 _USAGE = "fuxi.usage"
-_PERCENT = Scale(0.01, "%")
 #: From requested down to used, with the terms of the Fuxi paper (VLDB 2014, fig. 10).
 _LEVELS = {
     "wanted": ("requested", SeriesStyle(BLACK, DOTTED, 0.9)),
@@ -45,7 +44,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     cut = False
     with paper_style():
         for name in names:
-            panel = builder.panel(name, time_scale(data), _PERCENT, name)
+            panel = builder.panel(name, time_scale(data), PERCENT, name)
             largest = 0.0
             for column, (label, series_style) in _LEVELS.items():
                 series = held_over_runs([share(run, name, column) for run in data.runs])

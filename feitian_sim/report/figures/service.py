@@ -27,20 +27,15 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("no service has partitions: there is no fuxi.partition_loaded")
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        _partitions_panel(builder, data)
+        panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
+        for name, (steps, series_style) in _PARTITIONS.items():
+            series = held_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
+            if series.largest:
+                panel.line(name, series, series_style, steps=True)
+        panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
     caption = "Partitions that a worker serves, and how often one was split, or went from one worker to another."
     return builder.finish("service", "Partitions of services", caption + format_runs(data))
-
-
-def _partitions_panel(builder: FigureBuilder, data: RunData) -> None:
-    """Draw a panel with the number of served partitions and the cumulative numbers of splits and moves."""
-    panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
-    for name, (steps, series_style) in _PARTITIONS.items():
-        series = held_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
-        if series.largest:
-            panel.line(name, series, series_style, steps=True)
-    panel.axes.set_ylim(bottom=0)
 
 
 def _levels(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:

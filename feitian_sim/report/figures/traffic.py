@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import rate, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.operations import byte_windows
+from feitian_sim.report.figures.operations import WINDOWS, byte_windows
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, held, step_series
 from feitian_sim.report.style import CYCLE, paper_style
@@ -18,7 +18,6 @@ from feitian_sim.report.timeline import draw_timeline, format_runs, time_scale
 
 #: From the machine outwards, then the disks; other classes follow by name.
 _ORDER = ("nic", "rack", "core", "zone", "disk-read", "disk-write")
-_WINDOWS = 120
 _TRAFFIC = "hardware.traffic"
 
 
@@ -68,7 +67,7 @@ def sampled_window_s(data: RunData, kind: str) -> float:
     """Return the window width for samples of ``kind``, which is at least the sampling interval."""
     times_s = np.unique(data.runs[0].columns(kind).get("time_s", np.zeros(0)))
     sampled_s = float(np.median(np.diff(times_s))) if len(times_s) > 1 else data.duration_s
-    window_s = round_window_s(data.duration_s, _WINDOWS)
+    window_s = round_window_s(data.duration_s, WINDOWS)
     return max(window_s, min(sampled_s, data.duration_s))
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.axis_units import Scale, latency
+from feitian_sim.report.axis_units import PERCENT, latency
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, thinned
@@ -26,7 +26,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     scale = latency(float(waited_s.mean()) or float(served_s.mean()))
     builder = FigureBuilder([2.3], width_in)
     with paper_style():
-        panel = builder.panel("waiting", scale, Scale(0.01, "%"), "requests that take longer")
+        panel = builder.panel("waiting", scale, PERCENT, "requests that take longer")
         panel.line(f"waiting, mean {scale.format(float(waited_s.mean()))}", _longer(waited_s), _WAITED)
         panel.line(f"service, mean {scale.format(float(served_s.mean()))}", _longer(served_s), _SERVED)
         panel.axes.set_yscale("log")

@@ -65,7 +65,6 @@ ECS = Subsystem(
             needs=("ecs",),
         ),
     ),
-    is_failure="feitian_sim.services.ecs.metrics:is_failure",
     invalid_requests="feitian_sim.services.ecs.loads.invalid_requests:EcsTenant",
     drainable=(HOST_ROLE,),
     error_codes="feitian_sim.services.ecs.errors:SERVER_ERRORS",

@@ -38,7 +38,6 @@ ODPS = Subsystem(
             classes="feitian_sim.services.odps.loads.custom_classes:of_queries",
         ),
     ),
-    is_failure="feitian_sim.services.odps.metrics:is_failure",
     invalid_requests="feitian_sim.services.odps.loads.invalid_requests:OdpsTenant",
     error_codes="feitian_sim.services.odps.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.odps.messages:error_codes_in",

@@ -37,7 +37,6 @@ OSS = Subsystem(
             needs=("oss",),
         ),
     ),
-    is_failure="feitian_sim.services.oss.metrics:is_failure",
     invalid_requests="feitian_sim.services.oss.loads.invalid_requests:OssTenant",
     preload="feitian_sim.services.oss.loads.preload:preload_options",
     error_codes="feitian_sim.services.oss.errors:SERVER_ERRORS",

@@ -72,7 +72,6 @@ RDS = Subsystem(
             needs=("rds",),
         ),
     ),
-    is_failure="feitian_sim.services.rds.metrics:is_failure",
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),
     error_codes="feitian_sim.services.rds.errors:SERVER_ERRORS",

@@ -128,7 +128,7 @@ def test_figures_do_not_depend_on_how_their_windows_meet_the_intervals():
 def test_a_percentile_needs_enough_simulated_requests_however_many_they_stand_for():
     with Layout(bin_s=100).activate():
         curves = reduce_run(request_tables([(0.0, 100.0, 0.01, 240, True, False)]), ["pangu.operation"])
-    assert [series.measured_count for series in curves.percentiles["web"].values()] == [1, 0]
+    assert [series.is_bound.tolist() for series in curves.percentiles["web"].values()] == [[False], [True]]
 
 
 def test_the_warm_up_is_detected_from_the_counts_of_bins():

@@ -71,7 +71,8 @@ def test_requests_to_a_cpu_have_curves(queue: Path, tmp_path: Path):
     run = StoredRun(results.directory)
     served = next(curve for curve in curves_of(run) if curve.title == "Requests served")
     count = len(run.facts["hardware.request"]["time_s"])
-    assert served.values["hardware.request"].sum() * served.times_s[1] == pytest.approx(count)
+    assert list(served.values) == ["requests"]
+    assert served.values["requests"].sum() * served.times_s[1] == pytest.approx(count)
 
 
 @pytest.mark.slow
