@@ -115,7 +115,9 @@ class RunData:
 
     @cached_property
     def timeline(self) -> Timeline:
-        """The triggers, periods and segments of run 0, from its facts."""
+        """The triggers, periods and segments of run 0: those of the stored answer, or else from its facts."""
+        if self.answer.timeline.segments:
+            return self.answer.timeline
         return read_timeline(self.runs[0]) if self.runs else Timeline()
 
     @cached_property

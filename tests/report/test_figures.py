@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+import json
 from pathlib import Path
 
 import numpy as np
@@ -194,6 +195,9 @@ def test_many_kinds_of_faults_take_few_rows_and_no_name_is_cut(tmp_path: Path) -
     names, started_s = np.array(kinds, dtype=object), np.linspace(100.0, 900.0, len(kinds))
     affected = {"time_s": started_s, "fault": names, "kind": names, "target": "r3/m1,r3/m2 | r0,r1,r2,r4,r5,r6"}
     write_facts(folder / "runs" / "base" / "run=0000", "faults.started", affected, len(kinds))
+    # Without a stored answer, the timeline follows from the facts.
+    summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
+    (folder / "summary.json").write_text(json.dumps(summary | {"answer": {}}), encoding="utf-8")
     drawing = Plots(folder).draw("throughput")
     assert_nothing_sticks_out(drawing)
     (legend,) = drawing.figure.legends

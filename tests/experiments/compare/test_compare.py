@@ -192,8 +192,8 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert "emptiest.py:Emptiest" in text
     assert "Pangu" not in text or "http://" not in text.replace("http://www.w3.org", "")
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
-    names = ["burst-curves", "latency-cdf", "latency-tail", "pareto", "recovery-curves", "recovery", "throughput"]
-    assert figures == [f"{name}.svg" for name in names]
+    names = "burst-curves latency-cdf latency-tail latency pareto recovery-curves recovery throughput"
+    assert figures == [f"{name}.svg" for name in names.split()]
     assert invoke(["place", str(cell), "-o", str(cell.parent), vary]) == ExitCode.DONE
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
     assert invoke(["resume", str(page.parent), "--trust", "-q", "--json", "--no-figures"]) == ExitCode.DONE

@@ -267,7 +267,9 @@ def _check_latencies(
         own = requests[requests["load"] == panel]
         if own.empty or tables.count("workloads.request", load=panel):
             continue
-        is_failure = ~own["ok"] if failures is None else own["error"].isin(failures)
+        if not (answers := _read_frame(tables, "workloads.regular_answer")).empty:
+            own = own.assign(ok=own["ok"] | own["error"].isin(answers["error"][answers["load"] == panel]))
+        is_failure = ~own["ok"] if failures is None else own["error"].isin(failures) & ~own["ok"]
         failed, share = is_failure[own.index].to_numpy(), int(label[1:]) / 100
         from_s, until_s, latency_s, count, ok = (
             own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
