@@ -13,6 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.why import why
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from tests.support.paths import TEST_DATA
 from tests.support.studies import run
 
 #: Two faults: only the second is the reason for what fails.
@@ -95,11 +96,8 @@ def test_a_fact_is_found_by_its_row(writes: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_job_of_a_shipped_scenario_leads_back_to_the_machine_that_was_lost(scenarios: Path, tmp_path: Path) -> None:
-    # A quarter of the instances on a quarter of the cores take the same time.
-    tasks = "load[0].jobs[0].tasks"
-    quarter = ("cluster.machine.cores=2", f"{tasks}.scan.instances=100", f"{tasks}.join.instances=25", "duration=6m")
-    results = run(scenarios / "fuxi" / "machine-loss.yaml", overrides=quarter, output=tmp_path).directory
+def test_a_job_leads_back_to_the_machine_that_was_lost(tmp_path: Path) -> None:
+    results = run(TEST_DATA / "job-loses-machines.yaml", output=tmp_path).directory
     found = why(results, "job", "etl.sort-0")
     assert "machine-loss of r2/m4" in found.root
     assert len(found.lines()) < 25 < len(found.lines(unfolded=True))
