@@ -112,8 +112,9 @@ def join_periods(system: str, state: str, effect: Effect, intervals: Iterable[In
     An interval that had not ended when the run did ends at infinity. Times are rounded to the nanoseconds of the clock,
     so that one that was calculated equals the recorded time of the same instant. Declarations never join: each counts.
     """
-    intervals = ((round(float(start_s), 9), round(float(end_s), 9)) for start_s, end_s in intervals)
-    joined = sorted(intervals) if effect is Effect.DETECTION else merged(intervals)
+    rounded = sorted((round(float(start_s), 9), round(float(end_s), 9)) for start_s, end_s in intervals)
+    are_declarations = effect is Effect.DETECTION and all(start_s == end_s for start_s, end_s in rounded)
+    joined = rounded if are_declarations else merged(rounded)
     return [
         Period(system=system, state=state, effect=effect, start_s=start_s, end_s=None if math.isinf(end_s) else end_s)
         for start_s, end_s in joined

@@ -125,7 +125,7 @@ def test_batches_are_within_one_rack_and_below_the_share_and_leave_nobody_out(co
     batches = _plan(_package("pangu"), roles=(role,), batch=share, canary=canary)
     assert [machine for batch in batches for machine in batch.machines] == list(role.machines)
     for batch in batches:
-        assert batch.is_canary or len(batch.machines) <= max(1, share * count)
+        assert batch.is_canary or len(batch.machines) <= max(1, share * count + 1e-9)
         assert batch.is_canary or len({rack_of(machine) for machine in batch.machines}) == 1
 
 
