@@ -405,7 +405,7 @@ class Registered:
     """FuxiMaster to application master: confirms registration, listing its resources and the disabled machines.
 
     ``holdings`` are the granted resources, as reported by the Tubos. Grant messages with sequence numbers up to
-    ``settled`` are either included in them or cancelled. ``lost`` tells a master that has just started which machines are
+    ``settled`` are either included in them or cancelled. ``lost`` reports to a newly started master which machines are
     lost at present: its predecessor may have left outputs there.
     """
 

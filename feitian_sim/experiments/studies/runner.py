@@ -156,7 +156,7 @@ class _Runner:
             of_tasks = group_diagnostics(result.basis, self._context.outcomes)
             diagnostics = sort_diagnostics((*self._study.diagnostics, *result.diagnostics, *of_tasks))
             if not format_failures(diagnostics):
-                # A search goes on after a candidate has failed, but an error in a plug-in is no property of a candidate.
+                # A search continues after a failed candidate, but an error in a plug-in is no property of a candidate.
                 ended = self._context.outcomes.values()
                 reasons = sorted({str(outcome) for outcome in ended if isinstance(outcome, PluginReason)})
                 diagnostics = sort_diagnostics((*diagnostics, *map(create_failure, reasons)))

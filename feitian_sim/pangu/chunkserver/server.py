@@ -291,7 +291,7 @@ class ChunkServer:
     def _give_up(self, chunks: Ints, versions: Ints) -> None:
         """Remove replicas up to these versions, together with their leases and writes in progress.
 
-        A newer replica is not the one that the master meant. It is reported again, so that the master decides anew.
+        A newer replica is not the one that the master meant. It is reported again, and the master then decides.
         """
         is_newer = self.replicas.are_newer(chunks, versions)
         for chunk in chunks[is_newer].tolist():
