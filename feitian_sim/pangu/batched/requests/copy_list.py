@@ -10,7 +10,7 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.kernel.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.heap import get_copy_at
-from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_flow_ratio
+from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_flow_ratio, compute_moving_ratio
 from feitian_sim.pangu.batched.copies.state import FAILING, READING, STREAMING, TARGET, WRITING, Copies, Copy, Leg
 from feitian_sim.pangu.batched.copies.transfers import estimate_path_ns, get_first_leg
 from feitian_sim.pangu.batched.requests.state import CopyTransfer, Link, Traffic
@@ -28,6 +28,7 @@ def _add_transfer(traffic: Traffic, link: Link, flow: CopyTransfer, rate: float)
         time_ratio = (flow.to_ns - flow.from_ns) / flow.period_ns
         link.copy_rate += time_ratio * rate
         link.copy_weight += time_ratio * flow.weight
+        link.copy_count += time_ratio
         return
     row = traffic.progress.listed_transfers
     traffic.progress.listed_transfers += 1
@@ -38,6 +39,7 @@ def _add_transfer(traffic: Traffic, link: Link, flow: CopyTransfer, rate: float)
     transfer.to_ns = flow.to_ns
     transfer.period_ns = flow.period_ns
     transfer.weight = flow.weight
+    transfer.flows = 1.0
     transfer.streams = flow.streams
     transfer.rate = rate
     transfer.following = link.first_copy
@@ -73,14 +75,12 @@ def _scatter(table: Table, copies: Copies, traffic: Traffic, link: int, disk: in
 
 
 @inlined
-def _compute_allowed_ns(copies: Copies, copy: Copy, leg: Leg) -> float:
+def _compute_allowed_ns(copies: Copies, leg: Leg) -> float:
     """Return the time of a leg's bytes at its fair share beside flows.
 
     Its own positioning and small requests only pause a transfer, and do not change its rate.
     """
-    seek_bytes = copies.links[leg.link].positioning_bytes * (1 + leg.commit_seeks)
-    moving_ratio = 1 - copy.rounds * seek_bytes / max(1.0, leg.work_bytes)
-    return moving_ratio * compute_fair_ns(copies, leg) / (1 - compute_flow_ratio(copies, leg))
+    return compute_moving_ratio(copies, leg) * compute_fair_ns(copies, leg) / (1 - compute_flow_ratio(copies, leg))
 
 
 def _list_path(
@@ -95,7 +95,7 @@ def _list_path(
     second_ns = slowest_ns
     for number in range(start, end):
         if copies.legs[number].side in (source, TARGET):
-            allowed_ns = _compute_allowed_ns(copies, copy, copies.legs[number])
+            allowed_ns = _compute_allowed_ns(copies, copies.legs[number])
             second_ns = max(second_ns, min(slowest_ns, allowed_ns))
             if allowed_ns > slowest_ns:
                 slowest = number
@@ -167,6 +167,7 @@ def list_copies(table: Table, copies: Copies, traffic: Traffic, now_ns: int, wei
         if link.is_between_switches:
             link.copy_rate = 0.0
             link.copy_weight = 0.0
+            link.copy_count = 0.0
         elif link.first_copy >= 0:
             link.first_copy = -1
             link.copies_until_ns = 0

@@ -254,6 +254,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
     row = link.first_copy
     link.copy_rate = 0.0
     link.copy_weight = 0.0
+    link.copy_count = 0.0
     link.copies_until_ns = NEVER
     link.copies_end_ns = 0
     link.copy_streams = 0.0
@@ -270,6 +271,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
             link.copies_end_ns = max(link.copies_end_ns, transfer.to_ns)
             link.copy_rate += transfer.rate
             link.copy_weight += transfer.weight
+            link.copy_count += transfer.flows
             link.copy_streams += transfer.streams
         row = transfer.following
     if link.stream_seek_ns:

@@ -146,7 +146,7 @@ def serve_small_request(
     turns.use = use
     turns.piece_ns = piece_ns
     turns.deficit_ratio = bulk_weight
-    transfer_count = int(link.flows + link.copy_weight)
+    transfer_count = link.flows + int(link.copy_count + 0.5)
     wait_ns = take_turn(turns, bulk_ns, start_ns, transfer_count, service_ns, resume_ns, weight=weight, end_ns=end_ns)
     if start_ns + wait_ns >= end_ns:
         return wait_ns

@@ -394,6 +394,8 @@ class Link(Record):
     #: The demand and weight of the copies on it, valid before ``copies_until_ns``.
     copy_rate: float
     copy_weight: float
+    #: How many they are, whatever their weights. Between switches it is a mean.
+    copy_count: float
     copies_until_ns: int
     #: When its messages, or the small access of a solid-state disk, will have ended; and the time of the last message.
     free_ns: int
@@ -444,6 +446,8 @@ class CopyTransfer(Record):
     #: It repeats at this interval.
     period_ns: int
     rate: float
+    #: The transfers that it stands for: 1, or the streams of jobs. ``weight`` is that of all.
+    flows: float
     weight: float
     streams: float
     following: int

@@ -307,6 +307,7 @@ class RequestHardware:
         is_listed = ~traffic.links["is_between_switches"][use.links]
         traffic.links["copy_rate"][use.links[~is_listed]] += rates[~is_listed]
         traffic.links["copy_weight"][use.links[~is_listed]] += weights[~is_listed]
+        traffic.links["copy_count"][use.links[~is_listed]] += use.flows[~is_listed]
         links = use.links[is_listed]
         first = len(traffic.copy_transfers) - len(links)
         transfers = traffic.copy_transfers[first:]
@@ -314,6 +315,7 @@ class RequestHardware:
         transfers["to_ns"] = NEVER // 2
         transfers["rate"] = rates[is_listed]
         transfers["weight"] = weights[is_listed]
+        transfers["flows"] = use.flows[is_listed]
         transfers["streams"] = use.streams[is_listed]
         transfers["following"] = traffic.links["first_copy"][links]
         traffic.links["first_copy"][links] = first + np.arange(len(links))

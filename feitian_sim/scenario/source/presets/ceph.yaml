@@ -54,8 +54,6 @@ pangu:
     # paxos_propose_interval. Each finished group changes the OSD map, after which every
     # waiting group costs its primary one more sleep. So many small groups are slow.
     map_interval: 1s
-    # A copy is one more TCP connection, and shares a link equally with a client's.
-    weight: 4
   # A client has no timeout (rados_osd_op_timeout is 0). It waits until a silent OSD is
   # marked down, which here takes 20 to 25 s. The waits below are the end of that range.
   # data_deadline is longer, since it covers a primary that is waiting for a replica.
@@ -67,8 +65,14 @@ pangu:
     # An OSD replies when a write is durable, and each write costs it a disk access.
     write_through: true
 kuafu: {keepalive: 25s}
-# With another kind of network, repeat stall_timeout.
-cluster: {network: {kind: tree, stall_timeout: 25s}}
+cluster:
+  # With another kind of network, repeat stall_timeout.
+  network: {kind: tree, stall_timeout: 25s}
+  # osd_op_queue wpq orders only the operations that wait for a thread of the OSD. Once a
+  # backfill has one, its whole object (repair.object_size) goes to the disk, and a read
+  # waits behind it. On a link, a copy is one more TCP connection. Chosen after a testbed
+  # run on emulated hard disks. For mClock, see the how-to on presets.
+  sharing: {classes: false, disk_quantum: 4MiB}
 # For `feitian sensitivity`: the values that are not just taken from a configuration.
 x-basis:
   pangu.commit_seeks: fitted
