@@ -15,8 +15,9 @@ from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.loads.batched.request_hardware import demands
 from feitian_sim.scenario.lint.batched_limits import left_out, simulated_loads
 from feitian_sim.scenario.model import Scenario
+from tests.tools.accuracy.repair_latency import WITH_CLASSES
 from tests.tools.accuracy.sections import loads_of, pangu_of
-from tests.tools.accuracy.trial import COMPLETIONS, MAX_BUSY, TOLERANCES, Finding, Run, Settings, Trial
+from tests.tools.accuracy.trial import COMPLETIONS, LATENCY_IN_REPAIR, MAX_BUSY, TOLERANCES, Finding, Run, Settings, Trial
 
 EXPLICIT, BATCHED = ("pangu.model=explicit",), ("pangu.model=batched",)
 BATCHED_FUXI = ("fuxi.model=batched",)
@@ -75,6 +76,11 @@ def models_of(scenario: Scenario) -> tuple[Settings, ...]:
 
 def _batched(scenario: Scenario) -> tuple[Settings, Settings] | None:
     return (EXPLICIT, BATCHED) if BATCHED in models_of(scenario) else None
+
+
+def _batched_in_repair(scenario: Scenario) -> tuple[Settings, Settings] | None:
+    is_selected = scenario.name == WITH_CLASSES or not scenario.cluster.sharing.classes
+    return _batched(scenario) if is_selected and scenario.load and scenario.faults else None
 
 
 def _elided(scenario: Scenario) -> tuple[Settings, Settings] | None:
@@ -175,6 +181,7 @@ SHORTCUTS = (
         _batched,
         (ByDesign("replicated first", "set pangu.coding.on_write", "load|used_"), NO_QUORUM),
     ),
+    Shortcut("latency in repair", "explicit model", _batched_in_repair, (), LATENCY_IN_REPAIR, covers_overload=True),
     Shortcut("elided heartbeats", "real heartbeats", _elided),
     Shortcut("request windows", "all requests", _windows),
     Shortcut("weighted rows", "single chunks", _weighted, (SMALL_LOSSES,)),

@@ -16,6 +16,7 @@ from feitian_sim.kernel.units import parse_duration
 from feitian_sim.pangu.redundancy import redundancy_from
 from tests.tools.accuracy.data_jobs import draw_data_jobs
 from tests.tools.accuracy.load_scenarios import TEMPLATES, draw_load_scenario
+from tests.tools.accuracy.repair_latency import DISK_QUANTA, draw_repair_with_classes, draw_repair_without_classes
 from tests.tools.accuracy.saturated_repair import draw_saturated_repair
 from tests.tools.accuracy.sql_work import draw_warehouse
 
@@ -34,10 +35,10 @@ _JOBS = 50
 
 
 def draw(seed: int, number: int) -> Node:
-    """Return scenario ``number`` of a campaign. The families take turns, so that 37 scenarios have every family."""
+    """Return scenario ``number`` of a campaign. The families take turns, so that 39 scenarios have every family."""
     random = Random(f"{seed}/{number}")
     family = _FAMILIES[number % len(_FAMILIES)]
-    if family in (draw_saturated_repair, draw_data_jobs):
+    if family in (draw_saturated_repair, draw_data_jobs, draw_repair_with_classes, draw_repair_without_classes):
         return family(random)
     # The services and the kinds of load take turns too.
     turn = sum(_FAMILIES[earlier % len(_FAMILIES)] is family for earlier in range(number))
@@ -115,6 +116,8 @@ def _vary_hardware(random: Random, scenario: Node) -> None:
         if scenario.get("operations"):
             pangu["drain"] = pangu.get("drain", {}) | {"rate": "30MB/s"}
             pangu["rebalance_defaults"] = {"rate": "30MB/s", "per_server": 3}
+    if "dataset" in pangu and random.random() < 0.2:
+        cluster["sharing"] = {"classes": random.random() < 0.3, "disk_quantum": random.choice(DISK_QUANTA)}
 
 
 def _draw_second_fault(random: Random, cluster: Node, at_s: float) -> Node:
@@ -724,5 +727,5 @@ _FAMILIES: tuple[Callable[..., Node], ...] = (
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _shuffle,
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _placement,
     _scheduling, _scheduling, _large, _large, *[draw_load_scenario] * 10, _platform, draw_saturated_repair,
-    draw_data_jobs,
+    draw_data_jobs, draw_repair_with_classes, draw_repair_without_classes,
 )  # fmt: skip

@@ -18,10 +18,11 @@ from scipy.stats import t as student
 from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast, rows
+from feitian_sim.kernel.metric import PERCENTILES, AtLeast, Column, rows
 from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import select_within
+from feitian_sim.kernel.request_latency import request_latencies, select_within
 from feitian_sim.kernel.shortfall import find_shortfall
+from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 from feitian_sim.scenario import build
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
@@ -44,6 +45,8 @@ COMPLETIONS = {
 }
 #: The classes of quantities that are compared while a repair saturates the hardware, with their tolerances.
 IN_REPAIR = {"repair time": 0.15, "throughput in repair": 0.15}
+#: The percentiles of each load among the requests that the run attributes to a repair.
+LATENCY_IN_REPAIR = {"p50 in repair": 0.30, "p99 in repair": 0.30}
 #: Those that are compared for jobs that move data: the time of each job, and of a repair beside them.
 BESIDE_JOBS = {"job time": 0.25, "repair time": 0.25}
 #: The utilisation by clients up to which the tolerances apply.
@@ -91,7 +94,7 @@ class Run:
     def quantities(self) -> dict[tuple[str, str], float]:
         """The results that users act on, by class (see :data:`TOLERANCES` and :data:`COMPLETIONS`) and name."""
         metrics, scenario = self.metrics, self.loaded.scenario
-        values = dict(self._pangu_loads()) | dict(self._measure_repair())
+        values = dict(self._pangu_loads()) | dict(self._measure_repair()) | dict(self._measure_latency_in_repair())
         values |= {("duration", name): metrics[name] for name in _DURATIONS if metrics.get(name)}
         values |= {(quantity, "jobs"): metrics[name] for quantity, name in COMPLETIONS.items() if name in metrics}
         if jobs := rows(self.result.tables.columns("fuxi.app_ended"), ok=True):
@@ -124,6 +127,8 @@ class Run:
         if quantity == "job time":
             name = "fuxi.job_completion_s.mean"
         op, is_of_load, load = name.partition("s of load ")
+        if quantity in LATENCY_IN_REPAIR:
+            return find_shortfall(shortfalls, f"pangu.repair_{op}_latency_s.{quantity.split()[0]}") is not None
         if is_of_load:
             lacks_tail = is_tail_withheld(shortfalls, op) or self.result.tables.count("run.shortened_backlog") > 0
             return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and lacks_tail)
@@ -143,6 +148,18 @@ class Run:
                 size_bytes = float(np.sum(select_within(ended, active_s).get("size_bytes", 0)))
                 yield ("throughput in repair", f"{load.kind}s of load {name}"), size_bytes / span_s
 
+    def _measure_latency_in_repair(self) -> Iterator[tuple[tuple[str, str], float]]:
+        """Yield the percentiles of ``pangu.repair_read_latency_s`` and its twin for writes, for each load by itself."""
+        repairs = RepairRequests(self.result.tables)
+        for name, load in simulated_loads(self.loaded.scenario).items() if len(repairs.periods_s) else ():
+            latencies = request_latencies(
+                repairs.tables, "pangu.operation", load.kind, is_included=repairs.is_included, op=load.kind, load=name
+            )
+            if latencies is not None:
+                for statistic in _list_stable_percentiles(latencies.ended, latencies.weights):
+                    key = f"{statistic} in repair", f"{load.kind}s of load {name}"
+                    yield key, latencies.quantile(PERCENTILES[statistic])
+
     def _pangu_loads(self) -> Iterator[tuple[tuple[str, str], float]]:
         """Yield the throughput and latency of each load by itself: a total hides small requests behind large ones."""
         tables = self.result.tables
@@ -153,16 +170,22 @@ class Run:
                 latencies_s, counts = (facts["time_s"] - facts["start_s"])[own], weights(facts)[own]
                 if counts.sum():
                     yield ("throughput", f"{op}s of load {load}"), tables.per_s(float(facts["size_bytes"][own].sum()))
-                for statistic, min_count in _MIN_REQUESTS.items():
-                    if counts.sum() >= min_count:
-                        share = int(statistic[1:]) / 100
-                        shares = share + np.array([-2, 0, 2]) * math.sqrt(share * (1 - share) / counts.sum())
-                        low, value, high = np.quantile(
-                            latencies_s, shares.clip(0, 1), weights=counts, method="inverted_cdf"
-                        )
-                        # If about 1 % of the requests time out, chance decides on which side of that step p99 lies.
-                        if high <= _MAX_STEP * low:
-                            yield (statistic, f"{op}s of load {load}"), float(value)
+                for statistic in _list_stable_percentiles(latencies_s, counts):
+                    value = np.quantile(latencies_s, PERCENTILES[statistic], weights=counts, method="inverted_cdf")
+                    yield (statistic, f"{op}s of load {load}"), float(value)
+
+
+def _list_stable_percentiles(latencies_s: Column, counts: Column | None) -> Iterator[str]:
+    """Yield the names of the percentiles that have enough requests, and do not lie on a step of the distribution."""
+    total = len(latencies_s) if counts is None else counts.sum()
+    for statistic, min_count in _MIN_REQUESTS.items():
+        if total >= min_count:
+            share = PERCENTILES[statistic]
+            shares = share + np.array([-2, 2]) * math.sqrt(share * (1 - share) / total)
+            low, high = np.quantile(latencies_s, shares.clip(0, 1), weights=counts, method="inverted_cdf")
+            # If about 1 % of the requests time out, chance decides on which side of that step p99 lies.
+            if high <= _MAX_STEP * low:
+                yield statistic
 
 
 class Comparison(NamedTuple):
@@ -233,7 +256,8 @@ class Trial:
                 if any(run.withholds(*key) for run in runs):
                     continue
                 # A percentile needs enough requests. Any other value that one side lacks is a difference.
-                if key[0] in tolerances and (key[0] not in _MIN_REQUESTS or (key in first and key in second)):
+                is_percentile = key[0] in _MIN_REQUESTS or key[0] in LATENCY_IN_REPAIR
+                if key[0] in tolerances and (not is_percentile or (key in first and key in second)):
                     pair = first.get(key, 0.0), second.get(key, 0.0)
                     if not all(isinstance(value, AtLeast) for value in pair):
                         pairs.setdefault(key, []).append(pair)
