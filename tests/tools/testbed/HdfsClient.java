@@ -1,6 +1,9 @@
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Paths;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
@@ -20,8 +23,8 @@ import org.apache.hadoop.hdfs.DistributedFileSystem;
  * FINISHED for each, with its start and end in nanoseconds of the monotonic clock. When the file "refresh" appears, it makes
  * the NameNode read its list of excluded hosts.
  *
- * <p>Arguments: none, read or write; files; bytes of each; clients; written files that are kept; seconds; arrivals
- * per second, or 0 for a closed load.
+ * <p>Arguments: none, read or write; files; bytes of each; clients; written files that are kept; seconds; "closed",
+ * or the file with the requests of an open load, which must exist at the start.
  */
 public class HdfsClient {
     private static final AtomicInteger numbers = new AtomicInteger();
@@ -33,8 +36,8 @@ public class HdfsClient {
         int files = Integer.parseInt(arguments[1]);
         int sizeBytes = Integer.parseInt(arguments[2]);
         int clients = load.equals("none") ? 0 : Integer.parseInt(arguments[3]);
-        double ratePerSecond = Double.parseDouble(arguments[6]);
-        int keptWrites = ratePerSecond > 0 ? Integer.MAX_VALUE : Integer.parseInt(arguments[4]);
+        boolean isOpen = !arguments[6].equals("closed");
+        int keptWrites = isOpen ? Integer.MAX_VALUE : Integer.parseInt(arguments[4]);
         byte[] data = new byte[sizeBytes];
         fileSystem = FileSystem.get(new Configuration());
         new ForkJoinPool(8)
@@ -58,8 +61,10 @@ public class HdfsClient {
                 System.out.println("failed: " + error);
             }
         };
-        if (ratePerSecond > 0) {
-            new Thread(() -> runOpenLoad(request, files, ratePerSecond, endMillis)).start();
+        if (isOpen) {
+            long startNanos = System.nanoTime();
+            List<String> lines = Files.readAllLines(Paths.get(arguments[6]));
+            new Thread(() -> runOpenLoad(request, lines.subList(1, lines.size()), startNanos)).start();
         } else {
             for (int client = 0; client < clients; client++) {
                 Random random = new Random(client);
@@ -78,13 +83,11 @@ public class HdfsClient {
         }
     }
 
-    private static void runOpenLoad(IntConsumer request, int files, double ratePerSecond, long endMillis) {
-        Random random = new Random(0);
-        long arrivalNanos = System.nanoTime();
-        while (System.currentTimeMillis() < endMillis) {
-            arrivalNanos += (long) (-1e9 * Math.log(1 - random.nextDouble()) / ratePerSecond);
-            LockSupport.parkNanos(arrivalNanos - System.nanoTime());
-            int fileToRead = random.nextInt(files);
+    private static void runOpenLoad(IntConsumer request, List<String> rows, long startNanos) {
+        for (String row : rows) {
+            String[] cells = row.split(",");
+            LockSupport.parkNanos(startNanos + (long) (1e9 * Double.parseDouble(cells[0])) - System.nanoTime());
+            int fileToRead = Integer.parseInt(cells[1]);
             new Thread(() -> request.accept(fileToRead)).start();
         }
     }

@@ -12,13 +12,14 @@ import signal
 import threading
 import time
 import uuid
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 from tests.tools.testbed.disks import HardDisks
-from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, CLIENTS, KEPT_WRITES, Experiment, Step
+from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, CEPH_RECOVERY_SLEEP_MS, CLIENTS, KEPT_WRITES, Experiment, Step
 from tests.tools.testbed.lab import HUB, Lab, LabError, address_of, run
-from tests.tools.testbed.system import Request
+from tests.tools.testbed.system import OfferedRequest, Request
 
 #: Entries of a group's log. With so few, a young pool is backfilled as an old one would be, and not replayed.
 _LOG_ENTRIES = 5
@@ -56,6 +57,7 @@ osd_pool_default_size = {width}
 osd_pool_default_pg_autoscale_mode = off
 mon_osd_down_out_interval = {down_out_s}
 osd_max_backfills = {backfills}
+osd_recovery_sleep_hdd = {recovery_sleep_s}
 osd_min_pg_log_entries = {log_entries}
 osd_max_pg_log_entries = {log_entries}
 osd_pg_log_trim_min = 1
@@ -70,7 +72,7 @@ class Ceph:
         self._lab = lab
         self._experiment = experiment
         self._config = lab.folder / "ceph.conf"
-        self._disks = HardDisks(lab)
+        self._disks = HardDisks(lab, experiment.slowdown)
         # Ceph stores zeros like any data, and an emulated disk needs no memory for them.
         self._data = bytes(experiment.object_bytes)
         self._requests: list[Request] = []
@@ -90,6 +92,8 @@ class Ceph:
         self._disks.slow_down()
         # The OSDs of each group when it was last clean.
         self._holders = {group["pgid"]: group["up"] for group in self._list_groups()}
+        # The names of the dataset, in the order of the groups in :meth:`dump_groups`.
+        self._objects = sorted((f"o{number}" for number in range(experiment.objects)), key=self._find_group)
         # As in the scenario, each client is separate. Threads of one client would share one connection to each OSD.
         self._clients = [self._connect() for _ in range(0 if experiment.load == "none" else CLIENTS)]
 
@@ -106,6 +110,7 @@ class Ceph:
                 width=self._experiment.width,
                 down_out_s=CEPH_DOWN_OUT_S,
                 backfills=self._experiment.throttle,
+                recovery_sleep_s=CEPH_RECOVERY_SLEEP_MS * self._experiment.slowdown / 1000,
                 log_entries=_LOG_ENTRIES,
             )
         )
@@ -193,6 +198,9 @@ class Ceph:
         clean = sum(state["count"] for state in states if state["state_name"] == "active+clean")
         return bool(clean == self._experiment.groups)
 
+    def _find_group(self, name: str) -> str:
+        return str(self._query("osd map", pool="data", object=name)["pgid"])
+
     def _list_groups(self) -> list[dict[str, Any]]:
         return list(self._query("pg dump", dumpcontents=["pgs"])["pg_stats"])
 
@@ -243,33 +251,31 @@ class Ceph:
             names.append("-" if osd == _NO_OSD else f"{self._experiment.name_machine(host)}/d{disk}")
         return " ".join(names)
 
-    def start_clients(self) -> None:
+    def start_clients(self, offered: Sequence[OfferedRequest]) -> None:
         pools = [client.open_ioctx("data") for client in self._clients]
         if self._experiment.rate_per_s:
-            threading.Thread(target=self._run_open_load, args=(pools,), daemon=True).start()
+            threading.Thread(target=self._run_open_load, args=(pools, offered), daemon=True).start()
             return
         for number, pool in enumerate(pools):
             threading.Thread(target=self._run_client, args=(pool, random.Random(number)), daemon=True).start()
 
-    def _run_open_load(self, pools: list[Any]) -> None:
-        rng = random.Random(0)
-        arrival_s = time.monotonic()
-        for pool in itertools.islice(itertools.cycle(pools), _MAX_REQUESTS):
-            arrival_s += rng.expovariate(self._experiment.rate_per_s)
-            time.sleep(max(0.0, arrival_s - time.monotonic()))
-            arguments = pool, rng.randrange(self._experiment.objects)
+    def _run_open_load(self, pools: list[Any], offered: Sequence[OfferedRequest]) -> None:
+        started_s = time.monotonic()
+        for pool, request in zip(itertools.cycle(pools), offered):
+            time.sleep(max(0.0, started_s + request.start_s - time.monotonic()))
+            arguments = pool, request.object_number, request.offset_bytes
             threading.Thread(target=self._send_request, args=arguments, daemon=True).start()
 
     def _run_client(self, pool: Any, rng: random.Random) -> None:
         for _ in range(_MAX_REQUESTS):
-            self._send_request(pool, rng.randrange(self._experiment.objects))
+            self._send_request(pool, rng.randrange(self._experiment.objects), offset_bytes=0)
             if len(self._written) > KEPT_WRITES:
                 pool.aio_remove(self._written.popleft())
 
-    def _send_request(self, pool: Any, object_to_read: int) -> None:
+    def _send_request(self, pool: Any, object_to_read: int, offset_bytes: int) -> None:
         start_s = time.monotonic()
         if self._experiment.load == "read":
-            pool.read(f"o{object_to_read}", len(self._data))
+            pool.read(self._objects[object_to_read], self._experiment.request_kib << 10, offset_bytes)
         else:
             name = f"w{next(self._numbers)}"
             pool.write_full(name, self._data)

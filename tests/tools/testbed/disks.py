@@ -16,29 +16,32 @@ from tests.tools.testbed.lab import Lab, run
 SEEK_S = 0.0127
 BYTES_PER_S = 150_000_000
 _CAPACITY_BYTES = 8 << 30
-#: ``cluster.machine.disk`` for each value of ``Experiment.disk``.
-SCENARIO_DISKS: dict[str, dict[str, Any]] = {
-    "memory": {
-        "capacity": "4GB",
-        "read_bandwidth": "2GB/s",
-        "write_bandwidth": "2GB/s",
-        "seek": "20us",
-        "sync_latency": "0s",
-        "half_duplex": False,
-    },
-    "hdd": {
+_FUSE_DEVICE = Path("/dev/fuse")
+_AIO_LIMIT = Path("/proc/sys/fs/aio-max-nr")
+
+
+def describe_disk(kind: str, slowdown: int) -> dict[str, Any]:
+    """Return ``cluster.machine.disk`` for ``memory``, or for an ``hdd`` that is ``slowdown`` times slower than life."""
+    if kind == "memory":
+        return {
+            "capacity": "4GB",
+            "read_bandwidth": "2GB/s",
+            "write_bandwidth": "2GB/s",
+            "seek": "20us",
+            "sync_latency": "0s",
+            "half_duplex": False,
+        }
+    bandwidth = f"{BYTES_PER_S / slowdown / 1e6:g}MB/s"
+    return {
         "capacity": f"{_CAPACITY_BYTES >> 30}GiB",
-        "read_bandwidth": f"{BYTES_PER_S / 1e6:g}MB/s",
-        "write_bandwidth": f"{BYTES_PER_S / 1e6:g}MB/s",
-        "seek": f"{SEEK_S * 1e3:g}ms",
+        "read_bandwidth": bandwidth,
+        "write_bandwidth": bandwidth,
+        "seek": f"{SEEK_S * slowdown * 1e3:g}ms",
         "sync_latency": "0s",
         "half_duplex": True,
         "constant_time": True,
         "queue_gain": 1,
-    },
-}
-_FUSE_DEVICE = Path("/dev/fuse")
-_AIO_LIMIT = Path("/proc/sys/fs/aio-max-nr")
+    }
 
 
 class Seeks(NamedTuple):
@@ -66,8 +69,10 @@ def list_missing() -> list[str]:
 class HardDisks:
     """The emulated disks of a lab, which also removes them. A disk outlives its server. Raises LabError."""
 
-    def __init__(self, lab: Lab) -> None:
+    def __init__(self, lab: Lab, slowdown: int) -> None:
         self._lab = lab
+        self._seek_s = SEEK_S * slowdown
+        self._bytes_per_s = BYTES_PER_S / slowdown
         self._program = lab.folder / "slow_disk"
         self._numbers: list[int] = []
 
@@ -79,7 +84,8 @@ class HardDisks:
         device = self._lab.folder / f"disk{number}"
         device.touch()
         self._lab.mounts.append(device)
-        command = (self._program, device, self._locate_counters(number), _CAPACITY_BYTES, SEEK_S, BYTES_PER_S)
+        counters = self._locate_counters(number)
+        command = (self._program, device, counters, _CAPACITY_BYTES, self._seek_s, self._bytes_per_s)
         self._lab.start(device.name, [str(argument) for argument in command])
         self._lab.wait_until(lambda: device.stat().st_size == _CAPACITY_BYTES)
         self._numbers.append(number)

@@ -5,12 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, fields
 from typing import Any, NamedTuple
 
-from tests.tools.testbed.disks import SCENARIO_DISKS
+from tests.tools.testbed.disks import describe_disk
 
 #: The time of the event.
 EVENT_S = 40
 #: The file beside a scenario with Ceph's map of groups.
 GROUP_MAP = "groups.csv"
+#: The file beside a scenario with the requests of its open load.
+OFFERED_LOAD = "offered.csv"
 #: A large server has so many times the capacity, and the weight in CRUSH.
 LARGE_WEIGHT = 2
 #: The clients of a closed load. Each reads or writes one whole object after the other.
@@ -20,9 +22,11 @@ KEPT_WRITES = 32
 #: ``mon_osd_down_out_interval``; and ``dfs.namenode.heartbeat.recheck-interval``, which makes a DataNode dead after 40 s.
 CEPH_DOWN_OUT_S = 30
 HDFS_RECHECK_S = 5
+#: The default of ``osd_recovery_sleep_hdd``.
+CEPH_RECOVERY_SLEEP_MS = 100
 _CHOICES = {
     "system": ("ceph", "hdfs"),
-    "disk": tuple(SCENARIO_DISKS),
+    "disk": ("memory", "hdd"),
     "failure_domain": ("host", "rack"),
     "load": ("none", "read", "write"),
     "event": ("crash", "kill", "join", "drain", "return", "second-failure"),
@@ -39,7 +43,7 @@ class Step(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Experiment:
-    """Servers on shaped links, of which the last meets the event at :data:`EVENT_S`. Raises ValueError."""
+    """Servers on shaped links, of which one meets the event at :data:`EVENT_S`. Raises ValueError."""
 
     system: str
     servers: int = 6
@@ -54,6 +58,8 @@ class Experiment:
     disks: int = 1
     #: ``memory``, or for Ceph also ``hdd``: BlueStore on the emulated hard disks of :mod:`.disks`.
     disk: str = "memory"
+    #: Hard disks, and Ceph's pause after each copy, take so many times as long, so that CPU time does not count.
+    slowdown: int = 1
     #: Placement groups of Ceph.
     groups: int = 64
     #: ``replicas-N``, or for Ceph also ``rs-K-M``.
@@ -66,8 +72,14 @@ class Experiment:
     load: str = "none"
     #: The Poisson arrivals of an open load; 0 for a closed load.
     rate_per_s: float = 0.0
+    #: Ceph: the size of an open load's reads, at random offsets; 0 for whole objects.
+    read_kib: int = 0
     event: str = "crash"
-    #: The time from the event until the server returns, or until the first server is killed too.
+    #: The server that meets the event, counted from 0; None for the last.
+    event_server: int | None = None
+    #: The server that a second failure kills.
+    second_server: int = 0
+    #: The time from the event until the server returns, or until the second failure.
     second_step_s: int = 70
     #: The measurement ends here, or shortly after the repair.
     duration_s: int = 900
@@ -93,7 +105,24 @@ class Experiment:
             raise ValueError("HDFS 2 has no codes, moves nothing to a server that joins, and runs with one disk here")
         if self.system == "hdfs" and self.disk != "memory":
             raise ValueError(f"disk: expected memory, since only Ceph runs on emulated disks; found {self.disk!r}")
+        if self.slowdown > 1 and self.disk != "hdd":
+            raise ValueError("slowdown: needs `disk: hdd`")
+        if self.read_kib and not (self.system == "ceph" and self.load == "read" and self.rate_per_s):
+            raise ValueError("read_kib: needs `system: ceph`, `load: read` and a rate_per_s")
+        if self.read_kib > self.object_kib:
+            raise ValueError(f"read_kib: expected at most object_kib, {self.object_kib}; found {self.read_kib}")
+        self._check_event_servers()
         self._check_layout()
+
+    def _check_event_servers(self) -> None:
+        last = self.servers - 1
+        for name, host in (("event_server", self.event_host), ("second_server", self.second_server)):
+            if not isinstance(host, int) or not 0 <= host <= last:
+                raise ValueError(f"{name}: expected a server from 0 to {last}; found {host!r}")
+        if self.event == "join" and self.event_host != last:
+            raise ValueError(f"event_server: the server that joins is the last, {last}; found {self.event_host}")
+        if self.event == "second-failure" and self.second_server == self.event_host:
+            raise ValueError(f"second_server: expected another server than event_server; found {self.second_server}")
 
     def _check_layout(self) -> None:
         if self.system == "hdfs" and (self.large_servers or self.failure_domain != "host"):
@@ -128,6 +157,14 @@ class Experiment:
     def object_bytes(self) -> int:
         return self.object_kib << 10
 
+    @property
+    def request_kib(self) -> int:
+        return self.read_kib or self.object_kib
+
+    @property
+    def event_host(self) -> int:
+        return self.servers - 1 if self.event_server is None else self.event_server
+
     def find_rack(self, host: int) -> int:
         return host * self.racks // self.servers
 
@@ -141,13 +178,13 @@ class Experiment:
 
     def list_steps(self) -> list[Step]:
         """Return the steps of the event, in order of time."""
-        last = self.servers - 1
+        host = self.event_host
         later_s = EVENT_S + self.second_step_s
         if self.event == "return":
-            return [Step(EVENT_S, "stop", last), Step(later_s, "restart", last)]
+            return [Step(EVENT_S, "stop", host), Step(later_s, "restart", host)]
         if self.event == "second-failure":
-            return [Step(EVENT_S, "kill", last), Step(later_s, "kill", 0)]
-        return [Step(EVENT_S, self.event, last)]
+            return [Step(EVENT_S, "kill", host), Step(later_s, "kill", self.second_server)]
+        return [Step(EVENT_S, self.event, host)]
 
     def build_scenario(self, name: str, group_map: str | None = None) -> dict[str, Any]:
         """Return the scenario: the system's preset, and what its operator knows. ``group_map``: the name of a file."""
@@ -164,6 +201,8 @@ class Experiment:
             if self.failure_domain == "rack":
                 pangu["spread"] = {"rack": 1}
             pangu["repair"]["delay"] = f"{CEPH_DOWN_OUT_S}s"
+            if self.slowdown > 1:
+                pangu["repair"]["dispatch_cost"] = f"{CEPH_RECOVERY_SLEEP_MS * self.slowdown}ms"
         else:
             pangu["heartbeat"] = {"timeout": f"{2 * HDFS_RECHECK_S + 30}s"}
         racks = self.servers // self._machines_per_rack
@@ -177,7 +216,7 @@ class Experiment:
                 "machine": {
                     "disks": self.disks,
                     "nic": f"{self.link_mbit}Mbit/s",
-                    "disk": dict(SCENARIO_DISKS[self.disk]),
+                    "disk": describe_disk(self.disk, self.slowdown),
                 },
                 "clients": {"machines": 1, "nic": "10Gbit/s"},
             },
@@ -202,6 +241,8 @@ class Experiment:
             load["arrival"] = {"kind": "poisson", "rate": f"{self.rate_per_s}/s"}
         else:
             load["clients"] = CLIENTS
+        if self.read_kib:
+            load["read_size"] = f"{self.read_kib}KiB"
         if self.load == "write":
             load["file_size"] = f"{self.object_kib}KiB"
             if not self.rate_per_s:

@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 import re
 from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 
-from tests.tools.testbed.experiment import CLIENTS, HDFS_RECHECK_S, KEPT_WRITES, Experiment, Step
+from tests.tools.testbed.experiment import CLIENTS, HDFS_RECHECK_S, KEPT_WRITES, OFFERED_LOAD, Experiment, Step
 from tests.tools.testbed.lab import HUB, Lab, address_of
-from tests.tools.testbed.system import Request
+from tests.tools.testbed.system import OfferedRequest, Request, write_offered_load
 
 #: The variables that name a JDK 8 and the folder with the jars of Hadoop.
 JDK_VARIABLE = "FEITIAN_JDK"
@@ -52,9 +53,8 @@ class Hdfs:
         lab.wait_until(lambda: lab.read_log("namenode").count("registerDatanode") >= experiment.servers)
         lab.wait_for_exit("javac")
         numbers = (experiment.objects, experiment.object_bytes, CLIENTS, KEPT_WRITES, experiment.duration_s)
-        self._start_java(
-            "client", "client", "HdfsClient", experiment.load, *map(str, numbers), str(experiment.rate_per_s)
-        )
+        pacing = OFFERED_LOAD if experiment.rate_per_s else "closed"
+        self._start_java("client", "client", "HdfsClient", experiment.load, *map(str, numbers), pacing)
         lab.wait_until(lambda: "LOADED" in lab.read_log("client"))
         self._restart_namenode()
         self._dataset = set(self._locate_blocks())
@@ -122,7 +122,8 @@ class Hdfs:
         folder = next((self._lab.folder / address_of(host)).glob("dfs/data/current/BP*/current/finalized"))
         return {name for _, _, names in os.walk(folder) for name in names if re.fullmatch(r"blk_\d+", name)}
 
-    def start_clients(self) -> None:
+    def start_clients(self, offered: Sequence[OfferedRequest]) -> None:
+        write_offered_load(self._lab.folder / OFFERED_LOAD, offered)
         (self._lab.folder / "start").touch()
 
     def list_requests(self) -> list[Request]:

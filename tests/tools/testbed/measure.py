@@ -10,14 +10,15 @@ import json
 import os
 import sys
 import time
+from collections.abc import Sequence
 from pathlib import Path
 
 from tests.tools.testbed.ceph import Ceph
-from tests.tools.testbed.experiment import EVENT_S, Experiment
+from tests.tools.testbed.experiment import EVENT_S, OFFERED_LOAD, Experiment
 from tests.tools.testbed.hdfs import Hdfs
 from tests.tools.testbed.lab import Lab, LabError, open_lab
 from tests.tools.testbed.service import ServiceExperiment
-from tests.tools.testbed.system import System
+from tests.tools.testbed.system import OfferedRequest, System, read_offered_load
 from tests.tools.testbed.systems import AnyExperiment, list_fields, parse_experiment
 
 _SETUP_LIMIT_S = 900
@@ -25,7 +26,9 @@ _SETUP_LIMIT_S = 900
 _REPORT_DELAY_S = 15
 
 
-def _observe(lab: Lab, system: System, experiment: Experiment) -> tuple[float, list[tuple[float, int]], bool]:
+def _observe(
+    lab: Lab, system: System, experiment: Experiment, offered: Sequence[OfferedRequest]
+) -> tuple[float, list[tuple[float, int]], bool]:
     """Return the start, the time and the copied pieces once a second, and whether the repair has ended.
 
     Times are those of :func:`time.monotonic`. A join happens when its server is up, so its boot delays the start.
@@ -34,7 +37,7 @@ def _observe(lab: Lab, system: System, experiment: Experiment) -> tuple[float, l
     steps = {step.time_s: step for step in experiment.list_steps()}
     started_s = time.monotonic()
     is_complete = False
-    system.start_clients()
+    system.start_clients(offered)
     for second in range(experiment.duration_s):
         time.sleep(max(0.0, started_s + second - time.monotonic()))
         lab.check_servers()
@@ -64,7 +67,7 @@ def _start_system(lab: Lab, experiment: Experiment) -> System:
     return ceph
 
 
-def _measure_storage(experiment: Experiment, requests_file: Path) -> tuple[str, list[str]]:
+def _measure_storage(experiment: Experiment, folder: Path) -> tuple[str, list[str]]:
     """Write the latency of each request. Return the version, and the lines of a timeline."""
     with open_lab(experiment.servers, experiment.duration_s + _SETUP_LIMIT_S) as lab:
         system = _start_system(lab, experiment)
@@ -73,16 +76,17 @@ def _measure_storage(experiment: Experiment, requests_file: Path) -> tuple[str, 
         for rack in range(experiment.racks if experiment.racks > 1 else 0):
             hosts = [host for host in range(experiment.servers) if experiment.find_rack(host) == rack]
             lab.add_rack(rack, hosts, experiment.uplink_mbit)
-        started_s, samples, is_complete = _observe(lab, system, experiment)
+        offered = read_offered_load(folder / OFFERED_LOAD) if experiment.rate_per_s else []
+        started_s, samples, is_complete = _observe(lab, system, experiment, offered)
         requests = sorted(system.list_requests(), key=lambda request: request.end_s)
     if requests:
-        rows = [f"{request.end_s - started_s:.1f},{request.end_s - request.start_s:.4f}\n" for request in requests]
-        requests_file.write_text("time_s,latency_s\n" + "".join(rows))
+        rows = [f"{request.end_s - started_s:.4f},{request.end_s - request.start_s:.4f}\n" for request in requests]
+        (folder / "requests.csv").write_text("time_s,latency_s\n" + "".join(rows))
     lines = [f"# event_s: {EVENT_S}", f"# complete: {json.dumps(is_complete)}", "time_s,restored_kib,client_kib"]
     for time_s, pieces in samples:
         restored_kib = pieces * experiment.object_kib / experiment.data_pieces
         finished = bisect.bisect(requests, time_s, key=lambda request: request.end_s)
-        lines.append(f"{time_s - started_s:.4f},{restored_kib:.0f},{finished * experiment.object_kib}")
+        lines.append(f"{time_s - started_s:.4f},{restored_kib:.0f},{finished * experiment.request_kib}")
     return system.version, lines
 
 
@@ -95,7 +99,7 @@ def _measure_service(experiment: ServiceExperiment) -> tuple[str, list[str]]:
 def measure(experiment: AnyExperiment, recording: Path) -> None:
     """Write the recording in a format of :mod:`feitian_sim.scenario.recordings`. Raises LabError."""
     if isinstance(experiment, Experiment):
-        version, lines = _measure_storage(experiment, recording.with_name("requests.csv"))
+        version, lines = _measure_storage(experiment, recording.parent)
     else:
         version, lines = _measure_service(experiment)
     header = [

@@ -22,12 +22,14 @@ from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.recordings import COPY_FACTS, UNITS, WARMUP_S, Timeline, build_timeline, read_recording
 from tests.tools.testbed import results
-from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, EVENT_S, GROUP_MAP, Experiment
+from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, EVENT_S, GROUP_MAP, OFFERED_LOAD, Experiment
+from tests.tools.testbed.offered_load import draw_requests
 from tests.tools.testbed.results import Comparison
+from tests.tools.testbed.system import write_offered_load
 
 MODELS = ("explicit", "batched")
-#: A prediction is the mean of so many runs.
-RUNS = 2
+#: A prediction is the mean of so many runs, unless the load is open.
+_RUNS = 2
 #: A time holds within so many seconds.
 TOLERANCE_S = 3.0
 #: A published scenario runs so many times as long as its repair has taken.
@@ -64,7 +66,9 @@ class StorageResults:
         self._timelines = {"explicit": self.prediction, "batched": folder / "prediction-batched.npy"}
 
     def predict(self) -> None:
-        """Store the predictions of ``scenario.yaml`` by both models."""
+        """Store the predictions of ``scenario.yaml`` by both models, and the requests of its open load."""
+        if self.experiment.rate_per_s:
+            write_offered_load(self.folder / OFFERED_LOAD, draw_requests(self.folder / "scenario.yaml", self.experiment))
         latencies: dict[str, list[dict[str, float]]] = {}
         for model in reversed(MODELS):
             runs = simulate(self.folder / "scenario.yaml", self.experiment, model)
@@ -128,17 +132,24 @@ class StorageResults:
         # The time until 99 % stands for these.
         comparisons = {name: each for name, each in comparisons.items() if name not in ("repair-rate", "repair-tail")}
         version = results.read_version(self._recording)
-        question = f"How do {experiment.servers} servers of {version} on slow links recover from a {experiment.event}?"
-        scenario |= {"question": question, "runs": RUNS}
+        hardware = "hard disks" if experiment.disk == "hdd" else "slow links"
+        question = f"How do {experiment.servers} servers of {version} on {hardware} recover from a {experiment.event}?"
+        scenario |= {"question": question, "runs": _count_runs(experiment)}
         results.write_validation(
             path, scenario, self._recording, [(comparison, quantity, {}) for quantity, comparison in comparisons.items()]
         )
 
 
+def _count_runs(experiment: Experiment) -> int:
+    """An open load has one run, whose requests the real clients send. A second run would have other requests."""
+    return 1 if experiment.rate_per_s else _RUNS
+
+
 def simulate(scenario: Path, experiment: Experiment, model: str) -> list[Tables]:
     """Return the facts of the runs that ``feitian validate`` would make."""
-    loaded = load(scenario, [f"runs={RUNS}", f"pangu.model={model}"])
-    return [_simulate_repair(build(loaded, run), experiment) for run in range(RUNS)]
+    runs = _count_runs(experiment)
+    loaded = load(scenario, [f"runs={runs}", f"pangu.model={model}"])
+    return [_simulate_repair(build(loaded, run), experiment) for run in range(runs)]
 
 
 def _simulate_repair(platform: Platform, experiment: Experiment) -> Tables:
@@ -219,7 +230,8 @@ def plot_timelines(
     for axes in (restored, clients):
         axes.set_xlabel("Time (s)")
         axes.axvline(recording.event_s, color="gray", linestyle=":", linewidth=1)
-    lines = dict(zip((f"predicted ({len(predictions)} runs)", "measured", "event"), restored.lines[-3:], strict=True))
+    predicted = f"predicted ({len(predictions)} runs)" if len(predictions) > 1 else "predicted"
+    lines = dict(zip((predicted, "measured", "event"), restored.lines[-3:], strict=True))
     if batched:
         lines["predicted, batched model"] = restored.lines[0]
     restored.legend(lines.values(), lines.keys(), loc="lower right")

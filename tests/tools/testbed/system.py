@@ -2,9 +2,32 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from pathlib import Path
 from typing import NamedTuple, Protocol
 
 from tests.tools.testbed.experiment import Step
+
+
+class OfferedRequest(NamedTuple):
+    """A request of an open load. A write uses only its time, which counts from the start of the clients.
+
+    The objects of Ceph are numbered in the order of their groups in the map.
+    """
+
+    start_s: float
+    object_number: int
+    offset_bytes: int
+
+
+def write_offered_load(path: Path, requests: Sequence[OfferedRequest]) -> None:
+    rows = [f"{request.start_s:.4f},{request.object_number},{request.offset_bytes}" for request in requests]
+    path.write_text("\n".join([",".join(OfferedRequest._fields), *rows]) + "\n")
+
+
+def read_offered_load(path: Path) -> list[OfferedRequest]:
+    rows = [line.split(",") for line in path.read_text().splitlines()[1:]]
+    return [OfferedRequest(float(start_s), int(number), int(offset_bytes)) for start_s, number, offset_bytes in rows]
 
 
 class Request(NamedTuple):
@@ -19,7 +42,8 @@ class System(Protocol):
 
     version: str
 
-    def start_clients(self) -> None: ...
+    def start_clients(self, offered: Sequence[OfferedRequest]) -> None:
+        """Start the load. An open one sends the ``offered`` requests."""
 
     def list_requests(self) -> list[Request]: ...
 

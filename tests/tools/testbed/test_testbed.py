@@ -4,24 +4,29 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import subprocess
 import sys
 from dataclasses import asdict
 from pathlib import Path
 
+import numpy as np
 import pytest
 
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.metric import rows
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.recordings import read_recording
 from tests.tools.digests import SCENARIOS
 from tests.tools.testbed import campaign
-from tests.tools.testbed.experiment import Experiment
+from tests.tools.testbed.experiment import GROUP_MAP, OFFERED_LOAD, Experiment
 from tests.tools.testbed.generator import CHOICES, EVENTS, draw_pair
+from tests.tools.testbed.offered_load import draw_requests
 from tests.tools.testbed.pairs import PairTimes, RepairTime, format_score
-from tests.tools.testbed.results import Comparison
-from tests.tools.testbed.storage_results import StorageResults
+from tests.tools.testbed.results import Comparison, write_yaml
+from tests.tools.testbed.storage_results import StorageResults, simulate
+from tests.tools.testbed.system import read_offered_load, write_offered_load
 
 #: 30 MiB are restored from 50 to 80 s. Clients get 2 MiB/s before the event, and 1 MiB/s from then on.
 RECORDING = """# version: HDFS 2.7.3
@@ -81,6 +86,11 @@ def test_drawn_pairs_differ_in_one_choice_and_give_valid_scenarios(system: str):
         ({"disks": 0}, "disks"),
         ({"racks": 4}, "equal racks"),
         ({"racks": 2, "failure_domain": "rack"}, "across racks needs 3"),
+        ({"event_server": 6}, "event_server: expected a server from 0 to 5"),
+        ({"event": "join", "event_server": 2}, "joins is the last"),
+        ({"event": "second-failure", "event_server": 0}, "another server"),
+        ({"slowdown": 5}, "needs `disk: hdd`"),
+        ({"load": "read", "read_kib": 64}, "a rate_per_s"),
         ({"rate_per_s": 2}, "needs `load"),
         ({"event": "second-failure", "redundancy": "replicas-2"}, "survives two losses"),
     ],
@@ -126,8 +136,8 @@ def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(t
     folder = tmp_path / "small"
     folder.mkdir()
     # As HDFS would: 10 blocks every 3 s from 42 s after the crash. Of the 30 lost ones, the first ten end at once.
-    rows = [f"{second},{640 * max(0, min(3, (second - 80) // 3))},0" for second in range(100)]
-    recording = "\n".join([*RECORDING.splitlines()[:3], *rows])
+    samples = [f"{second},{640 * max(0, min(3, (second - 80) // 3))},0" for second in range(100)]
+    recording = "\n".join([*RECORDING.splitlines()[:3], *samples])
     (folder / "recording.csv").write_text(recording)
     with pytest.raises(SystemExit, match="2"):
         campaign.main(arguments)
@@ -157,12 +167,50 @@ def test_a_late_copy_is_the_tail_and_not_the_repair_time(tmp_path: Path):
     assert (timeline.measure("repair-time"), timeline.measure("repair-tail")) == (30, 220)
 
 
-def test_every_round_has_two_pairs_on_hard_disks_and_four_under_load():
-    for seed in range(40):
-        drawn = [draw_pair("ceph", seed, number)[0] for number in range(4)]
-        drawn += [draw_pair("hdfs", seed, number)[0] for number in range(2)]
-        assert sum(experiment.disk == "hdd" for experiment in drawn) == 2
-        assert sum(experiment.load != "none" for experiment in drawn) >= 4
+def test_drawn_experiments_on_ceph_have_the_shape_of_production():
+    drawn = [draw_pair("ceph", 1, number)[0] for number in range(12)]
+    assert {(each.disk, each.slowdown, each.object_kib, each.link_mbit) for each in drawn} == {("hdd", 5, 4096, 10_000)}
+    scenario = next(each for each in drawn if each.load == "read").build_scenario("drawn")
+    disk = scenario["cluster"]["machine"]["disk"]
+    assert (disk["seek"], disk["read_bandwidth"]) == ("63.5ms", "30MB/s")
+    assert scenario["pangu"]["repair"]["dispatch_cost"] == "500ms"
+    assert scenario["load"][0]["read_size"] == "64KiB"
+
+
+@pytest.mark.parametrize("system", ["ceph", "hdfs"])
+def test_any_server_can_fail_and_it_is_the_same_in_both_experiments_of_a_pair(system: str):
+    failed = set()
+    for seed in range(100):
+        first, second = draw_pair(system, seed, 0)
+        if first.event != "join":
+            assert first.list_steps() == second.list_steps()
+            assert first.find_weight(first.event_host) == second.find_weight(second.event_host)
+            failed.add(first.list_steps()[0].host)
+    assert failed == set(range(6))
+
+
+@pytest.mark.slow
+def test_the_real_clients_get_the_requests_that_the_prediction_simulates(tmp_path: Path):
+    experiment = Experiment(
+        system="ceph", servers=4, disk="hdd", objects=10, load="read", rate_per_s=1, read_kib=64, duration_s=41
+    )
+    # The real objects 0 to 2 are in the first group.
+    (tmp_path / GROUP_MAP).write_text("group,disks,objects\n1.0,r0/m0 r1/m0 r2/m0,3\n1.1,r1/m0 r2/m0 r0/m0,7\n")
+    scenario = tmp_path / "scenario.yaml"
+    write_yaml(scenario, experiment.build_scenario("small", GROUP_MAP))
+    write_offered_load(tmp_path / OFFERED_LOAD, draw_requests(scenario, experiment))
+    # A run reports only the requests that have ended, which the last ones have not.
+    count = 30
+    offered = read_offered_load(tmp_path / OFFERED_LOAD)[:count]
+
+    (tables,) = simulate(scenario, experiment, "explicit")
+    reads = rows(tables.columns("pangu.operation"), op="read")
+    order = np.argsort(reads["start_s"])[:count]
+    assert [request.start_s for request in offered] == pytest.approx(reads["start_s"][order], abs=1e-4)
+    files = [int(re.findall(r"\d+", path)[-1]) for path in reads["path"][order]]
+    # The files are dealt to the groups with a stride of 7 in 10.
+    assert [request.object_number < 3 for request in offered] == [file * 7 % 10 < 3 for file in files]
+    assert len({request.object_number for request in offered}) == len(set(files))
 
 
 @pytest.mark.parametrize(
