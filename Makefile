@@ -107,7 +107,7 @@ failovers: $(DEVELOPING)  #: fail masters over during random long operations, re
 concurrency: $(DEVELOPING)  #: closed loads with 1, 64 and 2,000 clients and no fault, resumably; ARGS='--only blocks -v'
 	$(BIN)/python -m tests.tools.concurrency -j $(WORKERS) $(ARGS)
 
-testbed: $(DEVELOPING)  #: as root: predict real systems, then run them; ARGS='--ceph 4 --hdfs 2 --seed 2'
+testbed: $(DEVELOPING)  #: as root: predict real systems, then run them; ARGS='--ceph 4 --seed 2'
 	$(BIN)/python -m tests.tools.testbed $(ARGS)
 
 plans: $(DEVELOPING)  #: compare `feitian plan` with simulating every policy, on random plans; ARGS='-n 10 --seed 2'
