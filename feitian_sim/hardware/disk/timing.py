@@ -3,7 +3,8 @@
 - **Positioning** is its mean times a draw from a table of quantiles.
 - **Reordering.** A small read takes a random place in the queue, on average its own. The wait of a request that a disk
   picks by distance, or that one of many flash channels serves, is about exponential.
-- **Streams.** Bulk transfers on a hard disk take turns, and the head seeks once per turn.
+- **Streams.** Bulk transfers on a hard disk take turns, and the head seeks once per turn. That slows the transfer of
+  bytes. The seeks that a transfer makes for itself, to its parts or to a log, take no longer beside other streams.
 """
 
 from __future__ import annotations
@@ -83,3 +84,9 @@ def compute_stream_slowdown(streams: float, seek_ns: int) -> float:
         return 1.0
     turn_ns = max(float(_MIN_TURN_NS), min(float(_MAX_TURN_NS), _ROUND_NS / streams))
     return 1.0 + min(1.0, streams - 1.0) * seek_ns / turn_ns
+
+
+@inlined
+def compute_work_slowdown(streams: float, seek_ns: int, bytes_ratio: float) -> float:
+    """Return :func:`compute_stream_slowdown` for work that transfers for ``bytes_ratio`` of its time, and else seeks."""
+    return 1.0 + bytes_ratio * (compute_stream_slowdown(streams, seek_ns) - 1.0)

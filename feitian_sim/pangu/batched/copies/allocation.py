@@ -98,6 +98,8 @@ def allocate_copies(
         coding_bps=config.coding.core_rate if config.code else 0,
         core_link=topology.pairs.get("core", [NO_LINK])[0],
         quantum_bytes=datacenter.network.sharing.nic_quantum if datacenter.network.sharing else 0,
+        disk_quantum_bytes=datacenter.network.disk_piece_bytes,
+        is_in_order=datacenter.network.sharing is not None and not datacenter.network.sharing.classes,
         uplink_limit=repair_limits.FABRIC if topology.has_choice else repair_limits.UPLINKS,
         max_legs=_LEGS_PER_SOURCE * table.scheme.data_count + _LEGS_OF_TARGET + _LEGS_OF_FORWARDING * has_gatherers,
         shares_servers=table.shares_servers,

@@ -13,7 +13,7 @@ A leg is added when its copy is dispatched, so the links run ahead of the loop's
 
 from __future__ import annotations
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown
+from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import Leg, Link
 from feitian_sim.pangu.batched.record import Rows
@@ -35,13 +35,13 @@ def compute_duration_ns(size_bytes: float, bytes_per_ns: float) -> int:
 
 
 @inlined
-def _compute_stream_rate(link: Link, streams: float, seek_streams: float) -> float:
+def _compute_stream_rate(link: Link, streams: float, seek_streams: float, seeking_streams: float) -> float:
     """Return the bytes per ns of each of ``streams``, which must be positive."""
     sharers = streams + link.members - 1
     if not link.stream_seek_ns:
         return link.rate / sharers
     on_same_disk = seek_streams * sharers / (streams * link.members)
-    return link.rate / (sharers * compute_stream_slowdown(on_same_disk, link.stream_seek_ns))
+    return link.rate / (sharers * compute_work_slowdown(on_same_disk, link.stream_seek_ns, 1 - seeking_streams / streams))
 
 
 @inlined
@@ -60,8 +60,9 @@ def _remove(link: Link, leg: Leg) -> None:
     link.streams -= leg.streams
     link.stalled_streams -= leg.streams - leg.streams / leg.stretch
     link.seek_streams -= leg.seek_streams
+    link.seeking_streams -= leg.streams * leg.seek_ratio
     if link.leg_count:
-        link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
+        link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams, link.seeking_streams)
 
 
 def serve_link(link: Link, legs: Rows[Leg], until_ns: int) -> None:
@@ -92,7 +93,7 @@ def set_rate(link: Link, legs: Rows[Leg], now_ns: int) -> None:
     link.rate = link.capacity * link.available_ratio
     link.time_ratio = link.available_ratio if link.capacity > 0 else 0.0
     if link.leg_count:
-        link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
+        link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams, link.seeking_streams)
 
 
 def _find_successor(link: Link, legs: Rows[Leg], leg: Leg) -> int:
@@ -127,6 +128,7 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
         link.virtual_bytes = 0.0
         link.backlog_bytes = 0.0
         link.stalled_streams = 0.0
+        link.seeking_streams = 0.0
     leg = legs[number]
     leg.end_ns = 0
     leg.virtual_end_bytes = link.virtual_bytes + leg.stretch * leg.work_bytes
@@ -146,8 +148,9 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
     link.streams += leg.streams
     link.stalled_streams += leg.streams - leg.streams / leg.stretch
     link.seek_streams += leg.seek_streams
+    link.seeking_streams += leg.streams * leg.seek_ratio
     link.backlog_bytes += leg.stretch * leg.work_bytes * leg.streams
-    link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
+    link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams, link.seeking_streams)
 
 
 def cancel_leg(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> None:
@@ -205,6 +208,7 @@ def estimate_end_ns(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> in
     virtual_bytes = link.virtual_bytes
     streams = link.streams
     seek_streams = link.seek_streams
+    seeking_streams = link.seeking_streams
     stream_rate = link.stream_rate
     earlier = legs[link.first]
     for _ in range(_MAX_WALK):
@@ -214,7 +218,8 @@ def estimate_end_ns(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> in
             return min(end_ns, now_ns + STALLED_NS)
         streams -= earlier.streams
         seek_streams -= earlier.seek_streams
-        stream_rate = _compute_stream_rate(link, streams, seek_streams)
+        seeking_streams -= earlier.streams * earlier.seek_ratio
+        stream_rate = _compute_stream_rate(link, streams, seek_streams, seeking_streams)
         earlier = legs[earlier.after]
     if leg.after < 0:
         return max(end_ns, drained_ns)

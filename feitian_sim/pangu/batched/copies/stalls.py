@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from typing import TypeVar
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown
+from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu import repair_limits as limits
@@ -93,8 +93,15 @@ def compute_fair_ns(copies: Copies, leg: Leg) -> float:
     if link.capacity <= 0:
         return 1.0
     transfers = _count_transfers(copies, leg)
-    slowdown = compute_stream_slowdown(transfers * leg.seek_streams / leg.streams, link.stream_seek_ns)
+    slowdown = compute_work_slowdown(transfers * leg.seek_streams / leg.streams, link.stream_seek_ns, 1 - leg.seek_ratio)
     return max(1.0, transfers * slowdown * leg.work_bytes * link.members / link.capacity)
+
+
+@inlined
+def compute_moving_ratio(copies: Copies, leg: Leg) -> float:
+    """Return the share of :func:`compute_fair_ns` that is not the leg's own seeks."""
+    streams = _count_transfers(copies, leg) * leg.seek_streams / leg.streams
+    return 1 - leg.seek_ratio / compute_work_slowdown(streams, copies.links[leg.link].stream_seek_ns, 1 - leg.seek_ratio)
 
 
 @inlined

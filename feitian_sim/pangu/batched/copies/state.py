@@ -61,6 +61,10 @@ class CopySettings(Record):
     core_link: int
     #: The bytes of a transfer that a link of the network sends without interruption; 0 if messages never wait for them.
     quantum_bytes: int
+    #: A piece of at most this size is one access in the queue of a disk, which nothing interrupts.
+    disk_quantum_bytes: int
+    #: Whether disks serve small requests and the quanta of transfers in order of arrival: traffic has no classes.
+    is_in_order: bool
     #: The limit that links between switches count as (:mod:`feitian_sim.pangu.repair_limits`).
     uplink_limit: int
     #: The rows of ``Copies.legs`` that each copy has.
@@ -236,6 +240,8 @@ class Copy(Record):
     #: The seeks with which one real copy is committed after its write, and their time in all rounds on an idle disk.
     commit_seeks: int
     commit_ns: int
+    #: The time for which the sync of one real copy waits behind other copies on its target disk.
+    sync_wait_ns: int
     #: The mean dispatch cost of one real copy.
     dispatch_ns: int
     #: The server for whose periodic dispatch it waits.
@@ -276,6 +282,8 @@ class Link(Record):
     #: Their real transfers, and what these count as for the seeks of a disk.
     streams: float
     seek_streams: float
+    #: The part of ``streams`` that is the legs' own seeks: each counts with its ``Leg.seek_ratio``.
+    seeking_streams: float
     #: The part of ``streams`` that is stalled on other links. It keeps its share, and leaves the link idle.
     stalled_streams: float
     #: The real copies that have a leg here, also one that has ended.
@@ -302,6 +310,9 @@ class Link(Record):
     #: The positioning of a disk's head, as the bytes that it could carry meanwhile, and a seek between streams.
     positioning_bytes: int
     stream_seek_ns: int
+    #: The work of all legs that have had it as their ``own_link``, and the part of that in ``Leg.access_bytes``.
+    started_bytes: float
+    access_bytes: float
 
 
 class Leg(Record):
@@ -322,6 +333,10 @@ class Leg(Record):
     virtual_end_bytes: float
     #: ``Copy.commit_seeks`` on the head of the target disk, where they are part of the bytes; else 0.
     commit_seeks: int
+    #: The work of one round, with its positioning, if that is a single access in the queue of a disk; else 0.
+    access_bytes: int
+    #: The share of ``work_bytes`` that stands for its own seeks, which take no longer beside other streams.
+    seek_ratio: float
     streams: float
     seek_streams: float
     #: It holds its share this many times as long as its bytes need (``Copy.stretch``).

@@ -132,7 +132,14 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
         link.earlier_busy_ns = link.busy_ns
     leg.seek_streams = leg.streams * weigh_stream(size_bytes)
     leg.commit_seeks = copy.commit_seeks if own_link == copies.disk_links[copy.target_disk, HEAD] else 0
-    leg.work_bytes = copy.rounds * max(1, size_bytes + link.positioning_bytes * (1 + leg.commit_seeks))
+    seek_bytes = link.positioning_bytes * (1 + leg.commit_seeks)
+    leg.work_bytes = copy.rounds * max(1, size_bytes + seek_bytes)
+    leg.seek_ratio = seek_bytes / max(1, size_bytes + seek_bytes)
+    is_on_disk = limit in (limits.DISKS, limits.DISK_READS, limits.DISK_WRITES)
+    is_access = is_on_disk and size_bytes <= copies.settings.disk_quantum_bytes
+    leg.access_bytes = size_bytes + link.positioning_bytes if is_access else 0
+    copies.links[own_link].started_bytes += leg.streams * leg.work_bytes
+    copies.links[own_link].access_bytes += leg.streams * copy.rounds * leg.access_bytes
     leg.limit = limit
     add_leg(link, copies.legs, number, copy.transfer_start_ns)
     leg.alone_ns = compute_duration_ns(leg.work_bytes * link.members, link.rate)
@@ -367,6 +374,25 @@ def _add_wait(copy: Copy, wait_ns: float) -> None:
     copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
 
 
+def _estimate_sync_wait_ns(copies: Copies, copy: Copy) -> int:
+    """Return how long a copy's sync waits in a queue in order of arrival: for a turn of each other copy on that disk.
+
+    The first is half done on average. The copies there now stand for those at its end. It has no leg there yet.
+    """
+    head = copies.disk_links[copy.target_disk, HEAD]
+    number = int(copies.disk_links[copy.target_disk, WRITE] if head == NO_LINK else head)
+    if is_scattered(copies, copy) and _can_pool(copies, number):
+        number = copies.links[number].pool
+    link = copies.links[number]
+    serve_link(link, copies.legs, copy.transfer_start_ns)
+    if not link.leg_count or link.capacity <= 0:
+        return 0
+    turn_bytes = copies.legs[link.first].access_bytes or copies.settings.disk_quantum_bytes
+    # The legs of a weighted row stay on the link during its pauses.
+    turns = link.streams / link.members * (copies.progress.transfer_ratio if copy.rounds > 1 else 1.0)
+    return compute_duration_ns((turns - min(1.0, turns) / 2) * turn_bytes * link.members, link.capacity)
+
+
 def _add_backfill_calls(table: Table, copies: Copies, copy: Copy) -> None:
     """Add the waits of the master's call to the target, and of the target's to the primary. The step has no legs yet."""
     target = int(table.server_of[copy.target_disk])
@@ -504,6 +530,8 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
         copy.decode_ns = int(unwritten_rounds * read_bytes * 8e9 / copies.settings.coding_bps)
         copy.write_ns = _compute_write_ns(copies, copy, unwritten_rounds)
     _set_dispatch_costs(copies, copy)
+    copy.sync_wait_ns = _estimate_sync_wait_ns(copies, copy) if copies.settings.is_in_order else 0
+    _add_wait(copy, float(copy.sync_wait_ns))
     if copy.step >= 0 and copy.has_network_legs:
         _add_backfill_calls(table, copies, copy)
     for piece in range(group_width(table)):
@@ -568,13 +596,26 @@ def _estimate_leg_ns(copies: Copies, copy: Copy, number: int) -> int:
     return leg_ns - own_commit_ns
 
 
+def estimate_moving_ns(copies: Copies, copy: Copy, number: int) -> int:
+    """Return the time in which all rounds of a copy pass the leg ``number``, before their commits.
+
+    The commits share the head of the target as the bytes do, so they take their part of the leg's waits.
+    """
+    leg = copies.legs[number]
+    leg_ns = _estimate_leg_ns(copies, copy, number)
+    if not leg.commit_seeks:
+        return leg_ns
+    commit_bytes = copy.rounds * leg.commit_seeks * copies.links[leg.link].positioning_bytes
+    return int((leg_ns + copy.commit_ns) * (1 - commit_bytes / max(1.0, leg.work_bytes)))
+
+
 def estimate_path_ns(copies: Copies, copy: Copy, source: int) -> int:
     """Return the time in which all rounds of a copy read the piece ``source``, if nothing changes."""
     path_ns = _stretch(copy, copy.min_ns)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.read_leg_count):
         if copies.legs[number].side in (source, TARGET):
-            path_ns = max(path_ns, _estimate_leg_ns(copies, copy, number))
+            path_ns = max(path_ns, estimate_moving_ns(copies, copy, number))
     return path_ns
 
 

@@ -3,6 +3,9 @@
 A copy is listed with its *demand* on each link: the rate that its limit and its other links allow. Its achieved rate
 would be too low, since that has already yielded to the clients. Each transfer repeats until the list is renewed, and so
 stands in for the copy that takes its slot. A weighted row is listed as the real copies that it runs now.
+
+A piece of at most ``disk_quantum`` is no flow on its disks, but one access in the queue of each. It takes all of a disk,
+and leaves it when that disk has served it, however long the other takes.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ from feitian_sim.kernel.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.heap import get_copy_at
 from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_flow_ratio, compute_moving_ratio
 from feitian_sim.pangu.batched.copies.state import FAILING, READING, STREAMING, TARGET, WRITING, Copies, Copy, Leg
-from feitian_sim.pangu.batched.copies.transfers import estimate_path_ns, get_first_leg
+from feitian_sim.pangu.batched.copies.transfers import estimate_moving_ns, estimate_path_ns, get_first_leg
 from feitian_sim.pangu.batched.requests.state import CopyTransfer, Link, Traffic
 from feitian_sim.pangu.batched.table.pieces import count_bits, group_width
 from feitian_sim.pangu.batched.table.state import READABLE, Table
@@ -40,11 +43,20 @@ def _add_transfer(traffic: Traffic, link: Link, flow: CopyTransfer, rate: float)
     transfer.period_ns = flow.period_ns
     transfer.weight = flow.weight
     transfer.flows = 1.0
+    transfer.is_access = flow.is_access
+    transfer.short_bytes = flow.short_bytes
     transfer.streams = flow.streams
     transfer.rate = rate
     transfer.following = link.first_copy
     link.first_copy = row
     link.copies_until_ns = 0
+
+
+@inlined
+def _set_turns(copies: Copies, flow: CopyTransfer, access_bytes: int) -> None:
+    """Describe ``flow`` as one access of ``access_bytes`` or, if that is 0, as a bulk transfer in whole quanta."""
+    flow.is_access = access_bytes > 0
+    flow.short_bytes = copies.settings.disk_quantum_bytes - access_bytes if access_bytes else 0
 
 
 def _scatter(table: Table, copies: Copies, traffic: Traffic, link: int, disk: int, stream: int, turn: int) -> Link:
@@ -102,6 +114,7 @@ def _list_path(
                 slowest_ns = allowed_ns
     piece_bytes = copy.written_bytes / copy.weight
     achieved_rate = piece_bytes / (flow.to_ns - flow.from_ns) if copy.rounds >= 1 else 0.0
+    to_ns = flow.to_ns
     for number in range(start, end):
         leg = copies.legs[number]
         if leg.side in (source, TARGET):
@@ -113,7 +126,14 @@ def _list_path(
             if leg.side != source:
                 # Not every source is behind each link of the target.
                 rate *= min(1.0, leg.work_bytes / max(1.0, copy.rounds * piece_bytes * count_bits(copy.source_mask)))
+            _set_turns(copies, flow, leg.access_bytes)
+            if leg.access_bytes:
+                rate = copies.links[link.number].capacity
+            if leg.access_bytes and source != TARGET:
+                queued_ns = estimate_moving_ns(copies, copy, number) / leg.stretch / max(1.0, copy.rounds)
+                flow.to_ns = min(to_ns, flow.from_ns + max(1, int(queued_ns)))
             _add_transfer(traffic, link, flow, min(rate, copies.links[link.number].capacity))
+            flow.to_ns = to_ns
 
 
 def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, stream: int, now_ns: int) -> None:
@@ -122,7 +142,7 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
     flow.streams = weigh_stream(copy.written_bytes // copy.weight)
     rounds = max(1.0, copy.rounds)
     span_ns = copy.transfer_end_ns - copy.transfer_start_ns
-    cycle_ns = span_ns + copy.dispatch_ns
+    cycle_ns = span_ns + copy.sync_wait_ns + copy.dispatch_ns
     if copy.phase != STREAMING:
         cycle_ns += copy.decode_ns + (copy.write_ns + copy.commit_ns if copy.phase == READING else copy.shared_ns)
     flow.period_ns = max(1, int(cycle_ns / rounds))
@@ -133,6 +153,7 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
         turn = max(0, start_ns) // flow.period_ns
     flow.from_ns = start_ns + traffic.progress.now_ns - now_ns
     read_end_ns = flow.from_ns
+    commit_end_ns = flow.from_ns + int((span_ns - copy.between_ns) / rounds)
     for source in range(group_width(table) if copy.phase != WRITING else 0):
         if copy.source_mask >> source & 1:
             flow.to_ns = flow.from_ns + max(1, min(flow.period_ns, int(estimate_path_ns(copies, copy, source) / rounds)))
@@ -142,7 +163,10 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
     if not copy.needs_decoding:
         if copy.commit_ns:
             flow.from_ns = read_end_ns
-            flow.to_ns = read_end_ns + max(1, int(copy.commit_ns / rounds))
+            flow.to_ns = read_end_ns + max(1, int(copy.commit_ns / rounds), commit_end_ns - read_end_ns)
+            flow.streams = 0.0
+            flow.is_access = False
+            flow.short_bytes = max(0, copies.settings.disk_quantum_bytes - copy.commit_seeks * link.positioning_bytes)
             _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)
         return
     write_ns = span_ns
@@ -151,6 +175,8 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
         write_ns = int(min(float(flow.period_ns), (copy.write_ns + copy.commit_ns) / rounds / link.available_ratio))
     flow.to_ns = flow.from_ns + max(1, write_ns)
     if copy.phase == READING:
+        is_access = copy.written_bytes <= copies.settings.disk_quantum_bytes
+        _set_turns(copies, flow, copy.written_bytes + link.positioning_bytes if is_access else 0)
         _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)
     else:
         _list_path(table, copies, traffic, copy, flow, TARGET, stream, turn)

@@ -165,9 +165,12 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
         turns = traffic.turns[access.link]
         weight = traffic.weights[access.traffic_class]
         moves_head = traffic.models[disk.model].has_head and not access.is_bulk
-        resume_ns = int(traffic.positioning_ns[disk.model, 0] * disk.slowdown) if moves_head else 0
+        bulk_rate = link.rate + link.copy_rate
+        # A copy that is one access is not interrupted, and has its positioning in its piece.
+        interrupted_ratio = max(0.0, 1 - link.copy_access_rate / bulk_rate) if moves_head else 0.0
+        resume_ns = int(traffic.positioning_ns[disk.model, 0] * disk.slowdown * interrupted_ratio)
         bulk_ns = turns.first_piece_ns if access.bulk_ns == NEVER else access.bulk_ns
-        piece_bytes = float(traffic.settings.disk_piece_bytes)
+        piece_bytes = traffic.settings.disk_piece_bytes - link.copy_short_rate / bulk_rate
         wait_ns = serve_small_request(
             traffic, link, piece_bytes, bulk_ns, start_ns=now_ns, service_ns=work_ns, resume_ns=resume_ns, weight=weight
         )

@@ -255,6 +255,8 @@ def update_copies(traffic: Traffic, link: Link) -> None:
     link.copy_rate = 0.0
     link.copy_weight = 0.0
     link.copy_count = 0.0
+    link.copy_access_rate = 0.0
+    link.copy_short_rate = 0.0
     link.copies_until_ns = NEVER
     link.copies_end_ns = 0
     link.copy_streams = 0.0
@@ -272,6 +274,8 @@ def update_copies(traffic: Traffic, link: Link) -> None:
             link.copy_rate += transfer.rate
             link.copy_weight += transfer.weight
             link.copy_count += transfer.flows
+            link.copy_access_rate += transfer.rate * transfer.is_access
+            link.copy_short_rate += transfer.rate * transfer.short_bytes
             link.copy_streams += transfer.streams
         row = transfer.following
     if link.stream_seek_ns:

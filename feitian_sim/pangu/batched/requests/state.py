@@ -396,6 +396,9 @@ class Link(Record):
     copy_weight: float
     #: How many they are, whatever their weights. Between switches it is a mean.
     copy_count: float
+    #: Of a disk: the part of ``copy_rate`` that is single accesses, and the sum of each rate times ``short_bytes``.
+    copy_access_rate: float
+    copy_short_rate: float
     copies_until_ns: int
     #: When its messages, or the small access of a solid-state disk, will have ended; and the time of the last message.
     free_ns: int
@@ -448,6 +451,9 @@ class CopyTransfer(Record):
     rate: float
     #: The transfers that it stands for: 1, or the streams of jobs. ``weight`` is that of all.
     flows: float
+    #: Whether it is one access in the queue of a disk, and by how much the work of its turns is below ``disk_quantum``.
+    is_access: bool
+    short_bytes: int
     weight: float
     streams: float
     following: int

@@ -18,7 +18,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.batched.copies.stalls import compute_interrupted_ratio
+from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, compute_interrupted_ratio
 from feitian_sim.pangu.batched.copies.state import DOWN, HEAD, NO_LINK, READ, UP, WRITE, ClientLoad
 
 #: The part of each link is estimated from about this many requests, which gives an error of 7 %.
@@ -75,10 +75,12 @@ class MeanLoad:
         clients = ClientLoad.allocate(count)
         # By link: the time of a piece of a bulk transfer; 0 in the network.
         self._piece_ns = np.zeros(count)
+        # By link: the time in which the head returns to an interrupted transfer, in such pieces.
+        self._return_pieces = np.zeros(count)
         for links in (self.heads, self._writes):
             self._piece_ns[links] = self._network.disk_piece_bytes * self._byte_ns
             return_ns = self._seek_ns * [config.half_duplex for config in configs]
-            clients["return_pieces"][links] = return_ns / self._piece_ns[links]
+            self._return_pieces[links] = return_ns / self._piece_ns[links]
         self._is_disk = self._piece_ns > 0
         # By link: the links of its kind, among which the requests are divided.
         self._peers = np.ones(count)
@@ -230,6 +232,21 @@ class MeanLoad:
         """The utilisation of each disk and link by requests."""
         return np.minimum(self._estimate(BUSY_NS), 1.0)
 
+    def _measure_bulk_ratios(self) -> Floats:
+        """Return the share of the copies' work on each disk that is bulk transfers, which small accesses interrupt.
+
+        A disk that has had no copy yet gets the share of all the others.
+        """
+        disks = np.flatnonzero(self._is_disk)
+        links = self._cell.scheduler.copies.links
+        started_bytes = links["started_bytes"][disks]
+        access_bytes = links["access_bytes"][disks]
+        access_ratios = np.full(len(disks), _sum_in_order(access_bytes) / max(1.0, _sum_in_order(started_bytes)))
+        np.divide(access_bytes, started_bytes, out=access_ratios, where=started_bytes > 0)
+        bulk_ratios = np.ones(len(self._is_disk))
+        bulk_ratios[disks] = np.maximum(1.0 - access_ratios, 0.0)
+        return bulk_ratios
+
     def _update_shares(self) -> Floats:
         """Describe the clients' load to the copy loop, and return the share of each link that it leaves to copies."""
         self._is_stale = False
@@ -239,7 +256,7 @@ class MeanLoad:
             work[:, self._is_disk] = 0.0
         busy = work[BUSY_NS]
         # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
-        returns = clients["return_pieces"]
+        returns = self._return_pieces * self._measure_bulk_ratios()
         per_piece = work[SMALL_ACCESSES] * self._piece_ns
         interrupted = compute_interrupted_ratio(per_piece, returns, use=1.0)
         # Small requests leave the share of the copies' class. Each flow competes by itself.
@@ -247,6 +264,11 @@ class MeanLoad:
         owed = ratio / (1.0 + ratio) / (1.0 + np.minimum(1.0, per_piece / ratio) * returns)
         weight = ratio * self._copy_weight
         floor = np.minimum(owed, weight / (weight + self._flows))
+        if self._network.sharing and not self._network.sharing.classes:
+            # A queue in order of arrival owes copies nothing. They have their share only of the time that it leaves.
+            owed[self._is_disk] = 0.0
+            floor *= np.maximum(1.0 - work[QUEUE_NS], 1.0 - MAX_SHARE)
+        clients["return_pieces"] = returns
         clients["queue_ratio"] = work[QUEUE_NS]
         clients["flow_ratio"] = (busy - work[QUEUE_NS]) * np.where(self._is_disk, 1.0, self._flow_share)
         clients["accesses_per_piece"] = work[ACCESSES] * self._piece_ns

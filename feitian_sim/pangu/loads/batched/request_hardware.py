@@ -316,6 +316,8 @@ class RequestHardware:
         transfers["rate"] = rates[is_listed]
         transfers["weight"] = weights[is_listed]
         transfers["flows"] = use.flows[is_listed]
+        transfers["is_access"] = False
+        transfers["short_bytes"] = 0
         transfers["streams"] = use.streams[is_listed]
         transfers["following"] = traffic.links["first_copy"][links]
         traffic.links["first_copy"][links] = first + np.arange(len(links))
