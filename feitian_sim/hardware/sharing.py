@@ -11,7 +11,7 @@ transfer is served in pieces, which are not preempted. The rule is a deficit rou
 - A small request has the weight of its class (messages and syncs: ``online``), and all bulk transfers of a class together
   have the weight of that class. So users do not wait longer because a job has more transfers in flight.
 - After small requests have interrupted the bulk transfers of a hard disk, the head must return to their data: the next
-  piece takes one positioning longer.
+  piece takes one positioning longer. A flow that stands for seeks has paid for that already.
 - Bulk transfers share the remaining capacity: each has the weight of its class, as each process has that of its IO
   priority in Linux.
 - Without classes all weights are equal and there is one FIFO queue: on a saturated disk a small request waits for a piece
@@ -128,7 +128,8 @@ class SharedLink:
     """The link of a disk, shared by small requests and bulk transfers. It is a :class:`.turns.TurnState`."""
 
     __slots__ = (
-        "_engine", "_link", "_online", "_only_class", "_piece_bytes", "_short", "_since_ns", "_solves", "_spare_ns",
+        "_data_ratio", "_engine", "_link", "_online", "_only_class", "_piece_bytes", "_short", "_since_ns", "_solves",
+        "_spare_ns",
         "deficit_ns", "deficit_ratio", "first_piece_ns", "flows", "has_classes", "last_ns", "left_before_ns", "left_ns",
         "piece_ns", "resumed_ns", "served_ns", "until_ns", "use",
     )  # fmt: skip
@@ -149,6 +150,8 @@ class SharedLink:
         self._solves = -1
         self.use = self.deficit_ratio = self.deficit_ns = 0.0
         self.piece_ns = 1
+        # From the same solve: the share of ``use`` that moves data, rather than stands for seeks.
+        self._data_ratio = 1.0
         self.served_ns = self.until_ns = self.last_ns = self.first_piece_ns = self.resumed_ns = 0
         self.left_ns = self.left_before_ns = NOT_LEFT_NS
         # Until when small requests have been charged to the flows.
@@ -199,6 +202,7 @@ class SharedLink:
         if not self.use:
             self.resumed_ns = 0
             return 0
+        resume_ns = int(resume_ns * self._data_ratio)
         wait_ns = take_turn(self, bulk_ns, start_ns, len(self.flows), service_ns, resume_ns, weight, end_ns)
         if start_ns + wait_ns < end_ns:
             self._take(service_ns + self.resumed_ns, weight, resume_ns)
@@ -233,6 +237,7 @@ class SharedLink:
         if use:
             share = self._sum_weights()
             self.deficit_ratio = share if use >= FULL else min(share, use / (1.0 - use))
+            self._data_ratio = max(0.0, 1.0 - engine.sum_seek_rates(self._link) / rate)
             piece_bytes: float = self._piece_bytes
             for slot, size_bytes in self._short.items():
                 piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)

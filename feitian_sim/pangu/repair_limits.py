@@ -24,7 +24,7 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown
+from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.facts import RepairConditions, RepairLimited
@@ -118,7 +118,8 @@ def separate_seeks(limit: int, seek_ratio: float, stretch: float, stream_seek_ns
     """
     if limit != RATE and not DISKS <= limit <= DISK_WRITES:
         return limit
-    return DISK_SEEKS if (1 - seek_ratio) / compute_stream_slowdown(stretch, stream_seek_ns) < 0.5 else limit
+    bytes_ratio = 1 - seek_ratio
+    return DISK_SEEKS if bytes_ratio / compute_work_slowdown(stretch, stream_seek_ns, bytes_ratio) < 0.5 else limit
 
 
 def compute_shares(durations: Sequence[float]) -> list[float]:

@@ -18,7 +18,7 @@ from functools import lru_cache
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown
+from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel import Simulation, Timer
 from feitian_sim.kernel.portable_math import FloatArray, plain_sum
 
@@ -33,16 +33,24 @@ _HALVINGS = 16
 
 @lru_cache(maxsize=1024)
 def compute_busiest_speed(
-    disks_by_level: tuple[int, ...], *, fetches: int, consumers: int, stream_weight: float, seek_ns: int
+    disks_by_level: tuple[int, ...],
+    *,
+    fetches: int,
+    consumers: int,
+    stream_weight: float,
+    seek_ns: int,
+    bytes_ratio: float,
 ) -> float:
     """Return the share of its bandwidth that the disk with the most work delivers.
 
     ``disks_by_level`` counts the disks by their work, in equal steps from none to the most. Each of the ``consumers`` has
     at most one of the ``fetches`` at a disk. A fetch counts as ``stream_weight`` streams, between which the disk seeks
-    for ``seek_ns``.
+    for ``seek_ns``. It transfers for ``bytes_ratio`` of its time, and seeks to its own parts for the rest.
     """
     lengths = np.arange(1, min(consumers, _MAX_QUEUE) + 1)
-    slowdowns = np.array([compute_stream_slowdown(length * stream_weight, seek_ns) for length in lengths.tolist()])
+    slowdowns = np.array(
+        [compute_work_slowdown(length * stream_weight, seek_ns, bytes_ratio) for length in lengths.tolist()]
+    )
     levels = np.flatnonzero(disks_by_level)
     disks = np.array(disks_by_level)[levels]
     low = 0.0
@@ -69,6 +77,8 @@ class Readers:
     #: The fetches that they run at once, and the streams that these count as.
     fetches: int = 0
     streams: float = 0.0
+    #: The share of their disk time that is not the seeks to their parts.
+    bytes_ratio: float = 1.0
     #: The share of their work that is still to do.
     left_share: float = 1.0
 
@@ -153,11 +163,14 @@ class DiskQueues:
         disk_ns: FloatArray = np.concatenate([(per_disk + 1) * output_ns, per_disk * output_ns]) * (disks > 0)
         busiest = int(disk_ns.argmax())
         levels = np.rint(_LEVELS * disk_ns / disk_ns[busiest]).astype(np.int64)
+        bytes_ratio = plain_sum(readers.bytes_ratio * readers.fetches for readers in self._work) / fetches
         speed = compute_busiest_speed(
             tuple(np.bincount(np.repeat(levels, disks)).tolist()),
             fetches=fetches,
             consumers=sum(readers.consumers for readers in self._work),
             stream_weight=plain_sum(readers.streams for readers in self._work) / fetches,
             seek_ns=self._seeks_ns[busiest % len(outputs)],
+            # Rounded, so that the cache finds it again.
+            bytes_ratio=round(bytes_ratio, 2),
         )
         return speed * int(self._machines_ns.sum()) / float(disk_ns[busiest])

@@ -40,7 +40,7 @@ from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.fuxi.job.output_cache import Misses
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import HEAD_LINK, READ_LINK, Disk
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
+from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown, weigh_stream
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.kernel import SECOND, Owner, noop
 from feitian_sim.kernel.portable_math import FloatArray, plain_sum
@@ -440,6 +440,8 @@ class Bundles:
         self._free_ns = np.zeros(self._rates.shape, dtype=np.int64)
         self._slowdowns = np.ones(self._rates.shape)
         self._streams = 0.0
+        # By machine: the share of the last batch's disk time that is not the seeks to its parts.
+        self._bytes_ratios = np.ones(len(self._racks))
         self._has_slow_disks = False
         # The batches that have started and whose consumers still wait, and the number of those that still fetch.
         self._unfinished: dict[_Batch, None] = {}
@@ -529,11 +531,13 @@ class Bundles:
     def _go(self, rack: int) -> None:
         batch = self._gathering.pop(rack)
         outputs = self._resize_links(batch)
+        byte_ns = self._compute_disk_byte_ns(batch)
+        np.divide(SECOND / self._rates[0], byte_ns, out=self._bytes_ratios, where=byte_ns > 0)
         if self._update_speeds not in self._datacenter.network.on_speed_change:
             self._datacenter.network.on_speed_change.append(self._update_speeds)
         if not self.started or self._has_slow_disks:
             self._update_speeds()
-        self._queue_at_disks(batch)
+        self._queue_at_disks(batch, byte_ns)
         self._add_stream_seeks(batch)
         self._reserve_machines(batch, outputs)
         self._unfinished[batch] = None
@@ -599,9 +603,8 @@ class Bundles:
                 self._datacenter.network.set_capacity(link, rate)
         return outputs
 
-    def _queue_at_disks(self, batch: _Batch) -> None:
+    def _queue_at_disks(self, batch: _Batch, byte_ns: FloatArray) -> None:
         """Make a batch wait until its fetches have passed through the queues at the producers' disks."""
-        byte_ns = self._compute_disk_byte_ns(batch)
         for task, readers in batch.readers.items():
             read_bytes = np.zeros_like(self._racks)
             for offer, consumers in batch.offers.items():
@@ -611,6 +614,7 @@ class Bundles:
             if not machines_ns.any():
                 readers.left_share = 0.0
                 continue
+            readers.bytes_ratio = self._bytes_ratios.item(machines_ns.argmax())
             if task not in self._queues:
                 seeks_ns = [self._stream_seek_ns[rack] for rack in self._racks.tolist()]
                 self._queues[task] = DiskQueues(self._datacenter.sim, self._disk_counts, seeks_ns)
@@ -671,9 +675,9 @@ class Bundles:
             max_streams = self._streams / self._config.fetches / max(1, self._read_disks.item(machine))
             streams = max(mean_streams, min(max_streams, mean_streams * slowdowns[machine] / usual))
             seek_ns = self._stream_seek_ns[self._racks[machine]]
-            slowdowns[machine] *= compute_stream_slowdown(streams, seek_ns) / compute_stream_slowdown(
-                mean_streams, seek_ns
-            )
+            bytes_ratio = self._bytes_ratios.item(machine)
+            usual_slowdown = compute_work_slowdown(mean_streams, seek_ns, bytes_ratio)
+            slowdowns[machine] *= compute_work_slowdown(streams, seek_ns, bytes_ratio) / usual_slowdown
 
     def _reserve_machines(self, batch: _Batch, outputs: Ints) -> None:
         """Queue a batch's bytes on the single NICs and disks, and set its ``due_ns``."""

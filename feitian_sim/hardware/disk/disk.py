@@ -439,7 +439,7 @@ class Disk:
             self.machine,
             size_bytes,
             disks_read=self.read_links[1:],
-            contiguous_bytes=1,
+            is_seeking=True,
             weight=weight,
             traffic_class=traffic_class,
             owner=owner,

@@ -11,6 +11,10 @@ are solved once for all flows that start or end within this time. Until then no 
 their rates, so that no link carries more than it can. A flow whose rate changed gets its remaining bytes updated and a
 new finish time. A flow that cannot progress (one of its links is down, an end is unreachable) stalls and fails after
 ``stall_timeout``.
+
+The seeks of a hard disk to the parts of a transfer are a flow too, of the bytes that the head could transfer meanwhile.
+Seeks between streams lower the head's capacity, but do not make these seeks longer. So the solver gets their bytes
+divided by the same factor.
 """
 
 from __future__ import annotations
@@ -44,6 +48,7 @@ class Flow:
         "_on_fail",
         "final_bytes",
         "holds",
+        "is_seeking",
         "machines",
         "number",
         "owner",
@@ -52,6 +57,7 @@ class Flow:
         "ready_ns",
         "shared",
         "size_bytes",
+        "size_factor",
         "slot",
         "stall",
         "start_ns",
@@ -89,6 +95,10 @@ class Flow:
         self.place: tuple[int, int] | None = None
         #: How much it counts as a stream on its disks (:func:`feitian_sim.hardware.disk.timing.weigh_stream`).
         self.streams = 0.0
+        #: Whether it stands for seeks. Its path is then the head of one disk.
+        self.is_seeking = False
+        #: Its bytes for each of those that the solver has for it.
+        self.size_factor = 1.0
         #: The number of disks that it still waits for, and the earliest time of its first byte.
         self.holds = self.ready_ns = 0
         #: The links on its path where small requests may meet it.
@@ -212,6 +222,8 @@ class FlowEngine:
         # The streams on the heads of hard disks, and the heads that the next solve must adapt to them.
         self._streams: defaultdict[int, float] = defaultdict(float)
         self._changed_heads: dict[int, None] = {}
+        # By head: the moving flows that stand for seeks.
+        self._seeking: defaultdict[int, dict[Flow, None]] = defaultdict(dict)
         self._whole = False
         # With ``rate_delay``: the slots of all flows that may finish until this time, unless rates are solved before.
         self._soon: list[int] = []
@@ -232,6 +244,7 @@ class FlowEngine:
         traffic_class: TrafficClass = "normal",
         holds: int = 0,
         streams: float = 0.0,
+        is_seeking: bool = False,
     ) -> Flow:
         """Start a flow; its rate is computed when its first byte arrives, after all other events at that time.
 
@@ -248,6 +261,7 @@ class FlowEngine:
         flow.slot = self._slots.take(path, float(size_bytes), weight, cap_bytes_per_s, sim.now)
         self._flows[flow.slot] = flow
         flow.traffic_class, flow.streams = traffic_class, streams
+        flow.is_seeking = is_seeking
         if self.accounting is not None:
             self.accounting.started(flow)
         if traffic_class == "background" and self.background is not None:
@@ -352,6 +366,8 @@ class FlowEngine:
         self._slots.stop(slot)
         if flow.streams:
             self._add_streams(flow, -flow.streams)
+        elif flow.is_seeking:
+            del self._seeking[flow.path[0]][flow]
         if slot in self._started:
             del self._started[slot]
             self._slots.release(slot)
@@ -394,7 +410,7 @@ class FlowEngine:
         capacities = self._links.capacities
         for link in flow.path:
             by_link[link] += sent
-            if capacity := capacities[link] or self._links.nominal_bytes_per_s(link):
+            if capacity := capacities[link] * flow.size_factor or self._links.nominal_bytes_per_s(link):
                 busy_s[link] += sent / capacity
 
     def _add_by_class(self, carried: _Sums, by_link: dict[int, int]) -> None:
@@ -424,6 +440,10 @@ class FlowEngine:
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
         """Return the total rate of the flows in ``slots`` and the capacity of ``link``, in bytes per second."""
         return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacities[link]
+
+    def sum_seek_rates(self, link: int) -> float:
+        """Return the total rate of the flows that stand for seeks on ``link``, in bytes per second."""
+        return plain_sum([self.rate_of(flow.slot) for flow in self._seeking.get(link, ())])
 
     def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
         """Estimate when the last flow on a link ends, assuming that remaining flows reuse the freed bandwidth.
@@ -458,7 +478,8 @@ class FlowEngine:
 
     def carried_by(self, flow: Flow) -> int:
         """Bytes that an active flow has carried until now; reading changes nothing."""
-        return self._slots.delivered(flow.slot, flow.size_bytes, self.sim.now)
+        left_bytes = round(self._slots.remaining(flow.slot, self.sim.now) * flow.size_factor)
+        return flow.size_bytes - max(0, min(flow.size_bytes, left_bytes))
 
     def _await(self, flow: Flow, through_ns: int) -> None:
         """Schedule a flow to start moving at ``through_ns``, in the same event that computes the rates."""
@@ -486,6 +507,16 @@ class FlowEngine:
         self._register(flow)
         if flow.streams:
             self._add_streams(flow, flow.streams)
+        elif flow.is_seeking:
+            self._seeking[flow.path[0]][flow] = None
+            self._scale_seeks(flow)
+
+    def _scale_seeks(self, flow: Flow) -> None:
+        """Make up for the present slowdown between streams on the head that seeks for ``flow``."""
+        slowdown = self._links.get_stream_slowdown(flow.path[0])
+        if slowdown != flow.size_factor:
+            self._slots.scale_remaining(flow.slot, flow.size_factor / slowdown, self.sim.now)
+            flow.size_factor = slowdown
 
     def _add_streams(self, flow: Flow, streams: float) -> None:
         for link in filter(self._links.stream_seek_ns.__contains__, flow.path):
@@ -521,6 +552,8 @@ class FlowEngine:
         while self._changed_heads:
             link, _ = self._changed_heads.popitem()
             self._links.set_streams(link, self._streams[link])
+            for flow in self._seeking.get(link, ()):
+                self._scale_seeks(flow)
         slots = self._slots
         still, _ = rates.update(
             slots.net(self._links.capacity, self._links.max_capacity),

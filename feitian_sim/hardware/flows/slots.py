@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from math import ceil
 from typing import Any
 
 import numpy as np
@@ -143,10 +144,6 @@ class Slots:
             return int(min(map(self.finish_ns.__getitem__, moving), default=NEVER))
         return int(self.finish_ns[self._finish_row.argmin()])
 
-    def delivered(self, slot: int, size_bytes: int, now_ns: int) -> int:
-        """Return the whole bytes that the flow in ``slot`` has delivered by ``now_ns``, without side effects."""
-        return size_bytes - max(0, min(size_bytes, round(self.remaining(slot, now_ns))))
-
     def remaining(self, slot: int, now_ns: int) -> float:
         """Return the bytes that a flow has yet to deliver; after :meth:`set_back` they may exceed its size."""
         left = float(self._float_rows[REMAINING][slot])
@@ -165,6 +162,13 @@ class Slots:
         if finish_ns[slot] != NEVER:
             self._float_rows[REMAINING][slot] += self.rates[slot] * (duration_ns / SECOND)
             finish_ns[slot] += duration_ns
+
+    def scale_remaining(self, slot: int, factor: float, now_ns: int) -> None:
+        """Multiply the bytes that a flow has yet to deliver, and so its time at the present rate, by ``factor``."""
+        self._float_rows[REMAINING][slot] = self.remaining(slot, now_ns) * factor
+        self._int_rows[SINCE_NS][slot] = now_ns
+        if self.finish_ns[slot] != NEVER:
+            self.finish_ns[slot] = min(NEVER, now_ns + ceil((self.finish_ns[slot] - now_ns) * factor))
 
     def _write_path(self, slot: int, path: tuple[int, ...]) -> None:
         if len(path) > self._stride:

@@ -21,7 +21,7 @@ import numpy as np
 
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.flows.arrays import Floats, Ints
-from feitian_sim.hardware.flows.time_shares import Crossings, Flows, compute_costs, divide_by_slowdowns
+from feitian_sim.hardware.flows.time_shares import Crossings, Flows, compute_costs
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND
 
 if TYPE_CHECKING:
@@ -142,10 +142,12 @@ class Streams:
         # The legs that the arrays have yet to get, with their starts, by row.
         self._changes: dict[int, tuple[Leg, int]] = {}
         self._is_ticking = False
-        # Of the last solve: until when it holds, its links, and by link the share of the capacity for a further stream.
+        # Of the last solve: until when it holds, and its links. By link: the share of the time for a further stream, and
+        # the share of the bandwidth that seeks between streams leave.
         self._solved_until_ns = 0
         self._solved_links = NO_USE.links
         self._left_ratios = np.ones(count)
+        self._speed_ratios = np.ones(count)
         # By link: the sorted ends of the legs that pass before the next tick, and when it has had time for them all.
         self._passing_ends_ns: defaultdict[int, list[int]] = defaultdict(list)
         self._passed_until_ns = np.zeros(count)
@@ -210,7 +212,10 @@ class Streams:
             return False
         needed_bytes_per_s = leg.size_bytes * SECOND / (self._solved_until_ns - start_ns)
         capacities = self._network.links.capacities
-        return all(capacities[link] * self._left_ratios.item(link) > needed_bytes_per_s for link in leg.links)
+        return all(
+            capacities[link] * self._speed_ratios.item(link) * self._left_ratios.item(link) > needed_bytes_per_s
+            for link in leg.links
+        )
 
     def _pass(self, stream: Stream) -> None:
         """Complete the leg that a stream starts now, if it ends before the next tick."""
@@ -219,12 +224,14 @@ class Streams:
         leg, start_ns = self._changes[stream.row]
         crossings = Counter(leg.links)
         links = np.array(list(crossings))
-        capacities = self._network.links.capacity[links] * self._is_up[links]
+        speed_ratios = self._speed_ratios[links]
+        capacities = self._network.links.capacity[links] * self._is_up[links] * speed_ratios
         available = self._others.find_available(links)
         if not (capacities * available).all():
             return
         sizes = leg.size_bytes * np.array(list(crossings.values()))
-        work_ns = sizes * compute_costs(self._positioning_bytes[links], leg.part_bytes) * SECOND / capacities
+        costs = compute_costs(self._positioning_bytes[links] * speed_ratios, leg.part_bytes)
+        work_ns = sizes * costs * SECOND / capacities
         starts_ns = np.maximum(self._passed_until_ns[links], start_ns)
         served_ns = starts_ns + work_ns / available
         passing = [self._passing_ends_ns[link] for link in crossings]
@@ -305,13 +312,11 @@ class Streams:
             part_bytes=states[_PART],
         )
         flows = Flows._make(map(np.concatenate, zip(own, self._others.list_flows(), strict=True)))
-        crossings = Crossings(flows, self._positioning_bytes)
+        crossings = Crossings(flows, self._positioning_bytes, self._seeks_ns)
         links = crossings.links
         own_flow = crossings.flow[: len(own.links)]
         own_costs = crossings.costs[: len(own.links)]
-        speed_ratios = np.ones(len(links))
-        divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], speed_ratios)
-        capacities = self._network.links.capacity[links] * self._is_up[links] * speed_ratios
+        capacities = self._network.links.capacity[links] * self._is_up[links] * crossings.speed_ratios
         available = capacities * self._others.find_available(links)
         all_rates = crossings.solve(available)
         rates = all_rates[: len(rows)]
@@ -320,7 +325,9 @@ class Streams:
         active_ratios = (all_rates > 0).astype(np.float64)
         active_ratios[: len(rows)] *= ((ends_ns - self._sim.now) / tick_ns).clip(0, 1)
         self._left_ratios[self._solved_links] = 1.0
-        self._left_ratios[links] = speed_ratios * crossings.find_time_left(available, all_rates, active_ratios)
+        self._left_ratios[links] = crossings.find_time_left(available, all_rates, active_ratios)
+        self._speed_ratios[self._solved_links] = 1.0
+        self._speed_ratios[links] = crossings.speed_ratios
         self._solved_links = links
         self._solved_until_ns = self._sim.now + tick_ns
         moved_bytes = self._move(rows, rates, ends_ns, self._solved_until_ns)[own_flow]

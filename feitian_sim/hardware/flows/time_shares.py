@@ -18,7 +18,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown
+from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.hardware.flows.arrays import NONE, Floats, Ints
 from feitian_sim.kernel.compiled import allocating, compiled, floats, inlined, ints
 
@@ -61,10 +61,11 @@ class _Graph(NamedTuple):
 class Crossings:
     """Which of ``flows`` crosses which link, and at what cost.
 
-    ``positioning_bytes``: what each link of the network could transfer during one positioning.
+    By link of the network, ``positioning_bytes``: what it could transfer during one positioning, and ``seeks_ns``: the
+    time of a seek between streams.
     """
 
-    def __init__(self, flows: Flows, positioning_bytes: Floats) -> None:
+    def __init__(self, flows: Flows, positioning_bytes: Floats, seeks_ns: Ints) -> None:
         self._flows = flows
         count = len(flows.links)
         # Distinct keys, so that every sorting algorithm gives the same order.
@@ -77,9 +78,16 @@ class Crossings:
         self.links = keys[self._heads] >> 32
         self._local = np.empty(count, dtype=np.int64)
         self._local[self._order] = np.cumsum(is_first) - 1
-        #: By crossing: its flow, and the cost of a byte.
+        #: By crossing: its flow.
         self.flow = np.repeat(np.arange(len(flows.lengths)), flows.lengths)
-        self.costs = compute_costs(positioning_bytes[flows.links], flows.part_bytes[self.flow])
+        #: By link: the share of its bandwidth that the seeks between its streams leave.
+        self.speed_ratios = np.ones(len(self.links))
+        streams = self.add_up(flows.streams[self.flow])
+        divide_by_slowdowns(streams, seeks_ns[self.links], np.ones(len(self.links)), self.speed_ratios)
+        #: By crossing: the cost of a byte. In the time of a positioning, a slower link transfers less.
+        self.costs = compute_costs(
+            positioning_bytes[flows.links] * self.speed_ratios[self._local], flows.part_bytes[self.flow]
+        )
 
     def add_up(self, values: Floats) -> Floats:
         """Return by link the sum of ``values``, which are those of the first crossings."""
@@ -117,10 +125,10 @@ def compute_costs(positioning_bytes: Floats, part_bytes: Floats | int) -> Floats
 
 
 @compiled(lambda streams, *_: len(streams), steady=True)
-def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, capacities: Floats) -> None:
-    """Lower the ``capacities`` of disks, in place, by the seeks between their ``streams``."""
+def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, bytes_ratios: Floats, capacities: Floats) -> None:
+    """Lower the ``capacities`` of disks, in place, by :func:`..disk.timing.compute_work_slowdown`."""
     for link in range(len(streams)):
-        capacities[link] /= compute_stream_slowdown(streams[link], seeks_ns[link])
+        capacities[link] /= compute_work_slowdown(streams[link], seeks_ns[link], bytes_ratios[link])
 
 
 def compute_time_left(weights: Floats | float, other_weights: Floats, other_time_ratios: Floats) -> Floats:

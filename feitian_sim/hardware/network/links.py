@@ -93,6 +93,10 @@ class Links:
         slowdown = self._stream_slowdown[link] = compute_stream_slowdown(streams, self.stream_seek_ns[link])
         self.capacity[link] = self.capacities[link] = self.max_capacity.item(link) / slowdown
 
+    def get_stream_slowdown(self, link: int) -> float:
+        """Return the factor by which :meth:`set_streams` has divided a link's capacity."""
+        return self._stream_slowdown.get(link, 1.0)
+
     def set_state(self, link: int, *, up: bool, factor: float, loss: float, delay_ns: int) -> None:
         """Set the whole state that link faults control."""
         self._up[link] = up
@@ -162,7 +166,7 @@ class Links:
 
     def _settle(self, link: int) -> None:
         capacity = self.max_capacity[link] = self._nominal[link] * self._factor[link] if self.is_up(link) else 0.0
-        self.capacity[link] = self.capacities[link] = capacity / self._stream_slowdown.get(link, 1.0)
+        self.capacity[link] = self.capacities[link] = capacity / self.get_stream_slowdown(link)
         is_lossy_or_late = link in self.loss or link in self.delay_ns or link in self._clogged
         if not self.is_up(link) or self._factor[link] != 1.0 or is_lossy_or_late:
             self._degraded[link] = None

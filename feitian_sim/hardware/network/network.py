@@ -139,6 +139,7 @@ class Network:
         place: Place | None = None,
         ticket: DiskTicket | None = None,
         contiguous_bytes: int = 0,
+        is_seeking: bool = False,
         cap_bps: int | None = None,
         weight: float = 1.0,
         traffic_class: TrafficClass = "normal",
@@ -153,7 +154,7 @@ class Network:
         start position, so a sequential read needs no seek. ``weight``: its share relative to other transfers of its
         traffic class. It ends with ``on_done(flow)`` or ``on_fail(flow, reason)``; neither is called if the owner dies.
         ``ticket``: the handle by which a read from one disk can be withdrawn. ``contiguous_bytes``: the size of its parts
-        on disk, if the caller pays for the seeks between them.
+        on disk, if the caller pays for the seeks between them. ``is_seeking``: it stands for such seeks on a disk's head.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
@@ -173,13 +174,13 @@ class Network:
                     cap = min(cap, disk.bytes_per_s(link))
                     for own in disk.links_with(link):
                         links.remove(own)
-            else:
+            elif not is_seeking:
                 streams = weigh_stream(contiguous_bytes or size_bytes)
             path = (*path, *links)
         blocked = not self._all_connected(stops)
         flow = self._flows.start(
             path, stops, size_bytes, cap, weight, owner, on_done, on_fail,
-            blocked=blocked, traffic_class=traffic_class, holds=len(served), streams=streams,
+            blocked=blocked, traffic_class=traffic_class, holds=len(served), streams=streams, is_seeking=is_seeking,
         )  # fmt: skip
         flow.place = place
         if ticket is not None:

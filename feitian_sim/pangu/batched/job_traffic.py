@@ -97,8 +97,9 @@ class JobTraffic:
         # The copy loop counts only the seeks between its own streams.
         counted = np.ones(len(left))
         seeks_ns = rows["stream_seek_ns"][use.links]
-        divide_by_slowdowns(self._copy_streams * copies, seeks_ns, counted)
-        divide_by_slowdowns(self._copy_streams * copies + use.streams, seeks_ns, left)
+        bytes_ratios = 1 - rows["seeking_streams"][use.links] / np.maximum(rows["streams"][use.links], 1)
+        divide_by_slowdowns(self._copy_streams * copies, seeks_ns, bytes_ratios, counted)
+        divide_by_slowdowns(self._copy_streams * copies + use.streams, seeks_ns, bytes_ratios, left)
         self._scheduler.set_left_by_jobs(use.links, left / counted)
         if was_used != (len(use.links) > 0):
             for callback in self.on_turn:

@@ -293,7 +293,9 @@ def test_bundled_fetches_queue_at_disks_as_transfers_do(disk: str, consumers: in
 @pytest.mark.parametrize(("disks", "fetches", "speed"), [(1, 8, 1.0), (400, 500, 500 / 899), (100, 900, 900 / 999)])
 def test_equal_disks_are_as_busy_as_in_a_balanced_closed_network(disks: int, fetches: int, speed: float) -> None:
     """N fetches keep M equal disks busy for N / (N + M - 1) of the time (Zahorjan et al., CACM 1982)."""
-    computed = compute_busiest_speed((0, disks), fetches=fetches, consumers=fetches, stream_weight=0.0, seek_ns=0)
+    computed = compute_busiest_speed(
+        (0, disks), fetches=fetches, consumers=fetches, stream_weight=0.0, seek_ns=0, bytes_ratio=1.0
+    )
     assert computed == pytest.approx(speed, rel=0.01)
 
 

@@ -29,7 +29,7 @@ def draw_network(seed: int) -> tuple[Flows, np.ndarray]:
 def test_without_seeks_the_rates_are_max_min_fair():
     for seed in range(40):
         flows, capacities = draw_network(seed)
-        crossings = Crossings(flows, np.zeros(LINKS))
+        crossings = Crossings(flows, np.zeros(LINKS), np.zeros(LINKS, dtype=np.int64))
         paths = [path.tolist() for path in np.split(flows.links, np.cumsum(flows.lengths)[:-1])]
         expected = brute_force(paths, capacities.tolist(), flows.weights.tolist(), flows.max_bytes_per_s.tolist())
         assert crossings.solve(capacities[crossings.links]) == pytest.approx(expected, rel=0.01), seed
@@ -39,7 +39,7 @@ def test_no_link_is_overloaded_and_each_flow_has_its_cap_or_the_most_time_of_a_f
     positioning_bytes = 2.0 * (np.arange(LINKS) % 2)
     for seed in range(200):
         flows, capacities = draw_network(seed)
-        crossings = Crossings(flows, positioning_bytes)
+        crossings = Crossings(flows, positioning_bytes, np.zeros(LINKS, dtype=np.int64))
         rates = crossings.solve(capacities[crossings.links])
         flow = crossings.flow
         work = rates[flow] + (rates / flows.part_bytes)[flow] * positioning_bytes[flows.links]

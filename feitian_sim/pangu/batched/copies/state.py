@@ -310,7 +310,7 @@ class Link(Record):
     #: The positioning of a disk's head, as the bytes that it could carry meanwhile, and a seek between streams.
     positioning_bytes: int
     stream_seek_ns: int
-    #: The work of all legs that have had it as their ``own_link``, and the part of that in ``Leg.access_bytes``.
+    #: The work of all legs that have had it as their ``own_link``, and the part in ``Leg.access_bytes`` or commits.
     started_bytes: float
     access_bytes: float
 

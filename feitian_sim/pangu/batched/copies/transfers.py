@@ -139,7 +139,8 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
     is_access = is_on_disk and size_bytes <= copies.settings.disk_quantum_bytes
     leg.access_bytes = size_bytes + link.positioning_bytes if is_access else 0
     copies.links[own_link].started_bytes += leg.streams * leg.work_bytes
-    copies.links[own_link].access_bytes += leg.streams * copy.rounds * leg.access_bytes
+    commit_bytes = link.positioning_bytes * leg.commit_seeks
+    copies.links[own_link].access_bytes += leg.streams * copy.rounds * (leg.access_bytes + commit_bytes)
     leg.limit = limit
     add_leg(link, copies.legs, number, copy.transfer_start_ns)
     leg.alone_ns = compute_duration_ns(leg.work_bytes * link.members, link.rate)

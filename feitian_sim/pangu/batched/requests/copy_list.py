@@ -165,7 +165,8 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
             flow.from_ns = read_end_ns
             flow.to_ns = read_end_ns + max(1, int(copy.commit_ns / rounds), commit_end_ns - read_end_ns)
             flow.streams = 0.0
-            flow.is_access = False
+            # Like an access, a commit has its positioning in its own time.
+            flow.is_access = True
             flow.short_bytes = max(0, copies.settings.disk_quantum_bytes - copy.commit_seeks * link.positioning_bytes)
             _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)
         return

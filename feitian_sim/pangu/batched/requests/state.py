@@ -451,7 +451,7 @@ class CopyTransfer(Record):
     rate: float
     #: The transfers that it stands for: 1, or the streams of jobs. ``weight`` is that of all.
     flows: float
-    #: Whether it is one access in the queue of a disk, and by how much the work of its turns is below ``disk_quantum``.
+    #: Whether it is one access in the queue of a disk or a commit, and by how much its turns are below ``disk_quantum``.
     is_access: bool
     short_bytes: int
     weight: float
