@@ -1,11 +1,12 @@
 """The CPU cores of a machine: identical servers with one FIFO queue (M/M/c for exponential Poisson jobs).
 
 A job is a computation that keeps its core until it ends, such as receiving a message, a checksum or a task instance. A
-slow machine lengthens all jobs that start while it is slow; a slow process lengthens only its own.
+slow machine lengthens all jobs for as long as it is slow; a slow process lengthens only its own.
 """
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -17,10 +18,14 @@ from feitian_sim.kernel import Owner, Simulation
 class Cpu:
     """The cores of one machine."""
 
-    __slots__ = ("_fault_factor", "_halted", "_on_pace", "_queue", "_variation")
+    __slots__ = ("_delays", "_fault_factor", "_halted", "_on_pace", "_own", "_queue", "_sim", "_variation")
 
     def __init__(self, sim: Simulation, cores: int) -> None:
+        self._sim = sim
         self._queue = ServiceQueue(sim, cores)
+        # The work that needs no core, and the owner of that which belongs to no process. Both are made at first use.
+        self._delays: ServiceQueue | None = None
+        self._own: Owner | None = None
         self._halted = False
         self._fault_factor = self._variation = 1.0
         self._on_pace: list[Callable[[], object]] = []
@@ -70,18 +75,16 @@ class Cpu:
 
     def set_variation(self, factor: float) -> None:
         """Set the slowdown that the machine has without faults (:mod:`.variation`)."""
-        self._variation, self._queue.slow_factor = factor, factor * self._fault_factor
+        self._variation = factor
+        for queue in filter(None, (self._queue, self._delays)):
+            queue.set_slow_factor(factor * self._fault_factor)
         self._notify_pace()
 
     def slow_down(self, owner: Owner, factor: float) -> None:
-        """Make new jobs of ``owner`` take ``factor`` times as long; a factor of 1 restores normal speed."""
+        """Make the jobs of ``owner`` take ``factor`` times as long; a factor of 1 restores normal speed."""
         assert factor > 0, f"a process cannot be {factor} times slower"
-        if factor == 1.0:
-            self._queue.slow_owners.pop(owner, None)
-        else:
-            if owner not in self._queue.slow_owners:
-                owner.on_death(lambda: self._queue.slow_owners.pop(owner, None))
-            self._queue.slow_owners[owner] = factor
+        self._queue.slow_down(owner, factor)
+        self._open_delays().slow_down(owner, factor)
         self._notify_pace()
 
     def pace_of(self, owner: Owner | None) -> float:
@@ -89,9 +92,20 @@ class Cpu:
         own = self._queue.find_slowdown(owner) if self._queue.slow_owners else 1.0
         return self._queue.slow_factor * own
 
-    def paced_ns(self, work_ns: int, owner: Owner) -> int:
-        """Scale ``work_ns`` by the slowdown factor of ``owner``, for work that bypasses this CPU's queue."""
-        return int(work_ns * self.pace_of(owner))
+    def delay(self, work_ns: int, owner: Owner | None, callback: Callable[..., object], *args: Any) -> None:
+        """Call ``callback(*args)`` after work that takes no core, but follows the slowdowns of the machine and ``owner``.
+
+        The call is dropped if the owner dies or the machine goes down.
+        """
+        if owner is None:
+            owner = self._own = self._own or self._sim.owner("hardware.cpu")
+        (self._delays or self._open_delays()).submit(work_ns, owner, callback, *args)
+
+    def _open_delays(self) -> ServiceQueue:
+        if self._delays is None:
+            self._delays = ServiceQueue(self._sim, sys.maxsize)
+            self._delays.set_slow_factor(self.slow_factor)
+        return self._delays
 
     def _notify_pace(self) -> None:
         for reported in self._on_pace:
@@ -115,7 +129,8 @@ class Cpu:
     def halt(self) -> None:
         """The machine went down: drop every job, and accept none until :meth:`resume`."""
         self._halted = True
-        self._queue.clear()
+        for queue in filter(None, (self._queue, self._delays)):
+            queue.clear()
 
     def resume(self) -> None:
         """Accept jobs again after the machine has come back up."""

@@ -234,9 +234,14 @@ class Daemon:
 
     @slow_factor.setter
     def slow_factor(self, factor: float) -> None:
+        ratio = factor / self._slow_factor
         self._slow_factor = factor
         if self.alive:
-            self.machine.cpu.slow_down(self.owner, factor)
+            self._change_speed(ratio)
+
+    def _change_speed(self, ratio: float) -> None:
+        """Apply a new ``slow_factor``, which is ``ratio`` times the last one, to the running process."""
+        self.machine.cpu.slow_down(self.owner, self._slow_factor)
 
     def export(self, name: str, number: Callable[[], float]) -> None:
         """Export a gauge to monitoring: ``number()`` is called on each read, only while the daemon runs.

@@ -1,7 +1,7 @@
 """A FIFO queue with identical servers: the common model of CPU cores and disk heads.
 
 Each job belongs to an owner (a simulated process). When the owner dies, its waiting and running jobs are dropped, and the
-freed servers take the next jobs at once (design rule 4).
+freed servers take the next jobs at once (design rule 4). A change of speed applies at once, also to the rest of the jobs in service.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
+from math import inf
 from typing import Any, Protocol
 
 from feitian_sim.hardware.power.draw import ONE, PowerDraw
@@ -28,7 +29,8 @@ class Job:
     callback: Callable[..., object]
     args: tuple[Any, ...]
     has_started: bool = False
-    dropped: bool = False
+    #: When its service ends at the present speed. Infinite once it has ended or was dropped, which voids its events.
+    end_ns: float = inf
     #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
     at_once: bool = False
     #: When it started to wait; -1 if it did not.
@@ -65,7 +67,7 @@ class ServiceQueue:
     def __init__(self, sim: Simulation, servers: int) -> None:
         self._sim = sim
         self.servers = servers
-        #: Service times are multiplied by this; a job in service keeps the factor with which it started.
+        #: Service times are multiplied by this (:meth:`set_slow_factor`).
         self.slow_factor = 1.0
         #: Owners whose jobs take longer than others', and by how much.
         self.slow_owners: dict[Owner, float] = {}
@@ -119,6 +121,36 @@ class ServiceQueue:
             self._waiting.append(job)
         return job
 
+    def set_slow_factor(self, factor: float) -> None:
+        """Let all work take ``factor`` times as long as nominal from now on."""
+        ratio = factor / self.slow_factor
+        self.slow_factor = factor
+        for job in self._served:
+            self._rescale_job(job, ratio)
+
+    def slow_down(self, owner: Owner, factor: float) -> None:
+        """Let the work of ``owner`` and its parts take ``factor`` times as long as that of others from now on."""
+        before = {job: self.find_slowdown(job.owner) for job in self._served}
+        if factor == 1.0:
+            self.slow_owners.pop(owner, None)
+        else:
+            if owner not in self.slow_owners:
+                owner.on_death(lambda: self.slow_owners.pop(owner, None))
+            self.slow_owners[owner] = factor
+        for job, slowdown in before.items():
+            self._rescale_job(job, self.find_slowdown(job.owner) / slowdown)
+
+    def _rescale_job(self, job: Job, ratio: float) -> int:
+        """Multiply the remaining time of a job in service by ``ratio``. Return the time that this adds."""
+        now_ns = self._sim.now
+        if ratio == 1.0 or not now_ns < job.end_ns < inf:
+            return 0
+        before_ns = int(job.end_ns) - now_ns
+        left_ns = round(before_ns * ratio)
+        job.end_ns = now_ns + left_ns
+        self._sim.call_later(left_ns, self._end, job)
+        return left_ns - before_ns
+
     def hold(self, held: bool) -> None:
         """Suspend all servers, so that no job starts or ends (True), or resume them (False)."""
         self._held = held
@@ -132,7 +164,7 @@ class ServiceQueue:
         """Drop every job without calling back."""
         self._waiting.clear()
         for job in self._served:
-            job.dropped = True
+            job.end_ns = inf
             if self.account is not None:
                 self.account.ended(job, done=False)
         if self.power is not None:
@@ -156,6 +188,9 @@ class ServiceQueue:
             service_ns = int(service_ns * self.slow_factor)
         if self.slow_owners and (factor := self.find_slowdown(job.owner)) != 1.0:
             service_ns = int(service_ns * factor)
+        # The function may have ended the job's owner.
+        if job in self._served:
+            job.end_ns = self._sim.now + service_ns
         self._sim.call_later(service_ns, self._end, job)
 
     def find_slowdown(self, owner: Owner | None) -> float:
@@ -163,11 +198,12 @@ class ServiceQueue:
         return 1.0 if owner is None else self.slow_owners.get(owner, 1.0) * self.find_slowdown(owner.whole)
 
     def _end(self, job: Job) -> None:
-        if job.dropped:
+        if job.end_ns > self._sim.now:
             return
         if self._held:
             self._stuck.append(job)
             return
+        job.end_ns = inf
         del self._served[job]
         if self.power is not None:
             self.power.load(-ONE)
@@ -190,7 +226,7 @@ class ServiceQueue:
         if self._waiting:
             self._waiting = deque(job for job in self._waiting if job.owner is not owner)
         for job in [job for job in self._served if job.owner is owner]:
-            job.dropped = True
+            job.end_ns = inf
             del self._served[job]
             if self.power is not None:
                 self.power.load(-ONE)

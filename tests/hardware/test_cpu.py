@@ -88,13 +88,13 @@ def test_a_dead_owner_submits_nothing(sim: Simulation) -> None:
     assert sim.now == 0
 
 
-def test_slowness_stretches_the_jobs_that_start_under_it(sim: Simulation) -> None:
+def test_slowness_stretches_running_and_waiting_jobs(sim: Simulation) -> None:
     cpu, owner, log = Cpu(sim, 1), sim.owner("p"), []
     cpu.submit(10 * MILLISECOND, owner, lambda: log.append(sim.now // MILLISECOND))
     cpu.slow_factor = 2.5
     cpu.submit(10 * MILLISECOND, owner, lambda: log.append(sim.now // MILLISECOND))
     sim.run()
-    assert log == [10, 35]
+    assert log == [25, 50]
 
 
 def test_a_halted_cpu_forgets_its_jobs_and_takes_none_until_it_resumes(sim: Simulation) -> None:

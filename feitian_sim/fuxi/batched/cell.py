@@ -288,7 +288,7 @@ class BatchedFuxi:
             self.sim.call_later(start_ns, self._master_up, job)
         else:
             report = (machine, self.machines.incarnations[machine], self._master_up, job)
-            self.sim.call_later(int(start_ns * self._hardware[machine].slow_factor), self.machines.report, *report)
+            self._hardware[machine].cpu.delay(start_ns, None, self.machines.report, *report)
 
     def _master_up(self, job: _Job) -> None:
         name = job.plan.name

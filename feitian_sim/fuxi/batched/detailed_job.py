@@ -295,10 +295,10 @@ class DetailedJob:
             for worker in workers:
                 self._tasks[worker] = number
                 start_ns = self._cell.draw_start_ns(self._plan.name, self._plan.tasks[number], worker)
-                together.setdefault(int(start_ns * machines.hardware[machine].slow_factor), []).append(worker)
+                together.setdefault(start_ns, []).append(worker)
             for start_ns, some in together.items():
                 report = (machine, machines.incarnations[machine], self._ready, machine, number, some)
-                self._sim.call_later(start_ns, machines.report, *report)
+                machines.hardware[machine].cpu.delay(start_ns, None, machines.report, *report)
 
     def _stop_workers(self, effects: Effects) -> None:
         stopped: dict[int, list[tuple[int, int]]] = {}

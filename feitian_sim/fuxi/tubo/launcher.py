@@ -90,7 +90,7 @@ class Launcher:
             taken_ns = self._drawn(takes, "fuxi.worker_start", process)
         else:
             taken_ns = self._drawn(self._config.application_master.start, "fuxi.master_start", process)
-        self._owner.call_later(int(taken_ns * self._machine.slow_factor), self._up, process)
+        self._machine.cpu.delay(taken_ns, None, self._owner.run, self._up, process)
 
     def _fail(self, process: Process, reason: str = "launch-failed") -> None:
         if process.state == STARTING:

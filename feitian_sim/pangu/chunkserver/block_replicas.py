@@ -297,7 +297,7 @@ class BlockReplicas:
     def _serve_read(self, call: IncomingCall) -> None:
         read_cost = self._config.request.read_cost
         if read_cost:
-            self._owner.call_later(self._endpoint.machine.cpu.paced_ns(read_cost, self._owner), self._read, call)
+            self._endpoint.machine.cpu.delay(read_cost, self._owner, self._read, call)
         else:
             self._read(call)
 

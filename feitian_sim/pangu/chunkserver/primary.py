@@ -133,9 +133,7 @@ class Primary:
         if self._endpoint.sim.facts.wants(WriteSessionStarted):
             self._endpoint.sim.emit(WriteSessionStarted(self._endpoint.machine.name, request.chunk, request.version))
         if self._request_ns:
-            owner = self._endpoint.owner
-            cost_ns = self._endpoint.machine.cpu.paced_ns(self._request_ns, owner)
-            owner.call_later(cost_ns, self._reserve, session)
+            self._endpoint.machine.cpu.delay(self._request_ns, self._endpoint.owner, self._reserve, session)
         else:
             self._reserve(session)
 

@@ -131,9 +131,7 @@ class ReplicaReads:
         elif self._request_ns:
             if self._is_traced:
                 self._read_ns[call] = self._endpoint.now_ns
-            owner = self._endpoint.owner
-            cost_ns = self._endpoint.machine.cpu.paced_ns(self._request_ns, owner)
-            owner.call_later(cost_ns, self._stream, call, request, stored)
+            self._endpoint.machine.cpu.delay(self._request_ns, self._endpoint.owner, self._stream, call, request, stored)
         else:
             self._stream(call, request, stored)
 

@@ -270,7 +270,7 @@ class StripeCoding:
         self._rooms[call] = _Reservation(disk, endpoint.sim.now, request.length_bytes, 0)
         write = partial(self._write, call, call.machine, None, 1, request.extents, request.crc)
         if cost_ns := self._config.request.write_cost:
-            endpoint.owner.call_later(endpoint.machine.cpu.paced_ns(cost_ns, endpoint.owner), write)
+            endpoint.machine.cpu.delay(cost_ns, endpoint.owner, write)
         else:
             write()
 

@@ -117,6 +117,10 @@ class GuestProcess(Daemon):
         """Return the watches of the flushes of its virtual disks."""
         return [self.sync_watches]
 
+    def _change_speed(self, ratio: float) -> None:
+        super()._change_speed(ratio)
+        self.vm.rescale_work(self.owner.run, ratio)
+
     def _run_away(self) -> None:
         self.vm.keep_busy(self.runaway_cores * MILLICORES)
 

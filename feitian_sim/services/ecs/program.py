@@ -119,6 +119,10 @@ class RunningInstance(Protocol):
         """
         ...
 
+    def rescale_work(self, then: Callable[..., object], ratio: float) -> None:
+        """Multiply the remaining CPU time of the computations that end with ``then`` by ``ratio``."""
+        ...
+
     def write_memory(self, size_bytes: int) -> None:
         """Mark ``size_bytes`` of its memory as dirty: a live migration must send these pages again."""
         ...

@@ -42,6 +42,23 @@ def test_with_a_core_for_each_computation_all_run_at_full_speed():
     assert harness.cores.stolen.total == 0
 
 
+def test_the_work_of_a_slowed_process_shrinks_when_its_slowdown_ends():
+    harness = Harness(4000)
+    vcpus = harness.instance("i", 1)
+    ends_s: list[float] = []
+
+    def end() -> None:
+        ends_s.append(harness.sim.now / SECOND)
+
+    # Two computations of 2 s, ten times slower for 10 s; then one of another process.
+    for _ in range(2):
+        vcpus.compute(20 * SECOND, end, ())
+    harness.compute(vcpus, "other", 5)
+    harness.sim.call_later(10 * SECOND, vcpus.rescale, end, 0.1)
+    harness.sim.run_until(60 * SECOND)
+    assert (ends_s, harness.ends) == ([11, 13], {"other": 18})
+
+
 def test_more_computations_than_virtual_cpus_wait():
     harness = Harness(4000)
     vcpus = harness.instance("i", 2)

@@ -62,6 +62,9 @@ class FakeInstance:
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
         self.machine.cpu.submit(duration_ns, self.owner, then, *args)
 
+    def rescale_work(self, then: Callable[..., object], ratio: float) -> None:
+        """Computations are short here, and keep their time."""
+
     def write_memory(self, size_bytes: int) -> None:
         """Nothing is migrated here."""
 

@@ -116,6 +116,10 @@ class Guest:
         """Use ``duration_ns`` of CPU time on one vCPU, then call ``then``."""
         self.cores.compute(duration_ns, then, args)
 
+    def rescale_work(self, then: Callable[..., object], ratio: float) -> None:
+        """Multiply the remaining CPU time of the computations that end with ``then`` by ``ratio``."""
+        self.cores.rescale(then, ratio)
+
     def write_memory(self, size_bytes: int) -> None:
         """Mark ``size_bytes`` of its memory as dirty."""
         self.memory.write(size_bytes)

@@ -131,6 +131,18 @@ class VirtualCores:
             self._settle(computation)
             self._schedule(computation)
 
+    def rescale(self, then: Callable[..., object], ratio: float) -> None:
+        """Multiply the remaining work of all computations that end with ``then`` by ``ratio``."""
+        for computation in (*self._in_flight, *self._waiting):
+            if computation.then != then:
+                continue
+            is_running = self.cores is not None and computation in self._in_flight
+            if is_running:
+                self._settle(computation)
+            computation.left_ns = round(computation.left_ns * ratio)
+            if is_running:
+                self._schedule(computation)
+
     def pause(self) -> None:
         """Suspend the VM's computations until :meth:`SharedCores.join` adds its vCPUs to a host again."""
         if self.cores is not None:
