@@ -36,7 +36,16 @@ from typing import TYPE_CHECKING, Annotated, Literal
 from pydantic import Field
 
 from feitian_sim.hardware.flows.arrays import NEVER
-from feitian_sim.hardware.turns import FULL, NOT_LEFT_NS, compute_wait, grant_stall, read_bulk_clock_ns, take_turn
+from feitian_sim.hardware.turns import (
+    FULL,
+    NOT_LEFT_NS,
+    compute_wait,
+    grant_stall,
+    read_bulk_clock_ns,
+    rescale_time,
+    rescale_turns,
+    take_turn,
+)
 from feitian_sim.kernel import SECOND, Size, StrictModel
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.setting_marks import Acts
@@ -218,6 +227,12 @@ class SharedLink:
             self.served_ns += self.last_ns
             self.deficit_ns += self.last_ns * self.deficit_ratio / weight
             self._take(self.last_ns, weight, 0)
+
+    def rescale(self, now_ns: int, ratio: float) -> None:
+        """Let what small requests and bulk transfers still owe each other take ``ratio`` times as long."""
+        rescale_turns(self, now_ns, ratio)
+        self._since_ns = rescale_time(self._since_ns, now_ns, ratio)
+        self._spare_ns *= ratio
 
     def _list_crossings(self) -> Iterable[int]:
         return self.flows

@@ -13,6 +13,8 @@ from feitian_sim.kernel.compiled import inlined
 FULL = 0.999
 #: ``left_ns`` while the head has not left the data of the present bulk transfers.
 NOT_LEFT_NS = -(1 << 62)
+#: The longest time that a slowdown can make of another: 36 years. Sums of such times fit into 64 bits.
+_MAX_STRETCHED_NS = float(1 << 60)
 
 
 class TurnState(Protocol):
@@ -129,6 +131,32 @@ def take_turn(
     turns.last_ns = service_ns
     turns.until_ns = start_ns + wait_ns + service_ns
     return wait_ns
+
+
+@inlined
+def rescale_time(time_ns: int, now_ns: int, ratio: float) -> int:
+    """Return when work that would end at ``time_ns`` ends, if from ``now_ns`` on it takes ``ratio`` times as long."""
+    if time_ns <= now_ns:
+        return time_ns
+    return now_ns + int(min((time_ns - now_ns) * ratio, _MAX_STRETCHED_NS))
+
+
+@inlined
+def rescale_turns(turns: TurnState, now_ns: int, ratio: float) -> None:
+    """Let the rest of the last request, and the time owed to bulk transfers, take ``ratio`` times as long.
+
+    :func:`read_bulk_clock_ns` keeps its present value, so the readings of waiting requests stay valid.
+    """
+    clock_ns = read_bulk_clock_ns(turns, now_ns)
+    charged_ahead_ns = clock_ns - (now_ns - turns.served_ns)
+    turns.served_ns += rescale_time(charged_ahead_ns, 0, ratio) - charged_ahead_ns
+    # The next request takes the idle time since the last one off the deficit.
+    idle_ns = max(0, now_ns - turns.until_ns)
+    turns.deficit_ns = idle_ns + max(0.0, turns.deficit_ns - idle_ns) * ratio
+    turns.until_ns = rescale_time(turns.until_ns, now_ns, ratio)
+    turns.last_ns = rescale_time(turns.last_ns, 0, ratio)
+    turns.resumed_ns = rescale_time(turns.resumed_ns, 0, ratio)
+    turns.left_ns = rescale_time(turns.left_ns, clock_ns, ratio)
 
 
 @inlined

@@ -338,7 +338,7 @@ class Disk:
         if is_bulk and not config.half_duplex:
             seek_ns = int(self._queue.draw_positioning_ns(1) * self.slow_factor)
             self._queue.parallel_seek_ns += seek_ns
-            network.release(flow, seek_ns)
+            network.release(flow, link, seek_ns)
             if ticket is not None:
                 ticket.start()
             return
@@ -358,7 +358,7 @@ class Disk:
             return Access(flow.size_bytes, transfer_ns, place, 0, 0, is_bulk, release, is_read)
 
         def release(delay_ns: int) -> None:
-            network.release(flow, delay_ns)
+            network.release(flow, link, delay_ns)
             if network.is_traced and not is_bulk:
                 self.trace(link, size_bytes, flow.place, flow.start_ns, ahead_ns=delay_ns + transfer_ns)
 
@@ -372,7 +372,7 @@ class Disk:
 
         if is_cached:
             self.unsynced_bytes += size_bytes
-            network.release(flow, 0)
+            network.release(flow, link, 0)
         else:
             self._held[flow, link] = None
             if ticket is not None:
@@ -387,7 +387,7 @@ class Disk:
         """Move the transfers waiting in the queue of a hung or stopped disk onto its links, where they stall."""
         held, self._held = self._held, {}
         for flow, link in held:
-            self.network.release(flow, 0, () if link in flow.path else self.links_with(link))
+            self.network.release(flow, link, 0, () if link in flow.path else self.links_with(link))
 
     def trace(
         self, link: int, size_bytes: int, place: Place | None, start_ns: int, *, is_bulk: bool = False, ahead_ns: int = 0
@@ -522,7 +522,7 @@ class Disk:
 
     def _cache_sync_ns(self, covered: Covered) -> int:
         self._cover(covered)
-        return int((CACHE_SYNC_NS + self._late_ns()) * self.slow_factor)
+        return CACHE_SYNC_NS + self._late_ns()
 
     def _late_ns(self) -> int:
         """The injected delay of a sync that starts now, before the disk's slowdown, which must not multiply it."""
@@ -631,7 +631,13 @@ class Disk:
         self._update_speed()
 
     def _update_speed(self) -> None:
-        self._queue.slowdown = self._fault_factor * self._variation / (1.0 - self.scrub_share)
+        slowdown = self._fault_factor * self._variation / (1.0 - self.scrub_share)
+        if slowdown != self.slow_factor:
+            ratio = slowdown / self.slow_factor
+            self._queue.set_slowdown(slowdown)
+            if self._cache_syncs is not None:
+                self._cache_syncs.set_slow_factor(slowdown)
+            self.network.rescale_disk(self, ratio)
         self._set_links()
         self.network.note_speed_change()
 

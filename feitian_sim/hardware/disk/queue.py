@@ -13,6 +13,7 @@
 - **Classes** of traffic share the queue by their weights (self-clocked fair queueing: Golestani, INFOCOM 1994).
 - **Cancellation.** A read with a :class:`DiskTicket` can be withdrawn at no cost until the disk starts to position for
   it, also while it waits for the piece of a bulk transfer.
+- **Slowdowns** apply to the rest of the request in service from the instant at which they start or end.
 
 A bulk transfer that starts on a solid-state disk, or that has waited for another disk, can overlap with the one small
 request then in service. A disk has no read cache: Pangu and the services have their own.
@@ -31,7 +32,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.hardware.disk.timing import QUANTILES, compute_reordered_share, tabulate_shifts
 from feitian_sim.hardware.service_queue import Job, ServiceQueue
-from feitian_sim.hardware.turns import read_bulk_clock_ns
+from feitian_sim.hardware.turns import read_bulk_clock_ns, rescale_time
 from feitian_sim.kernel import Owner
 
 if TYPE_CHECKING:
@@ -113,6 +114,12 @@ class DiskQueue(ServiceQueue):
     slowdown = 1.0
     #: The time spent so far on the transfers of small reads and writes, and on syncs.
     read_ns = write_ns = sync_ns = 0
+    # The request that started last, its positioning on a healthy disk, and the mean slowdown over its work.
+    _access: Access | None = None
+    _seek_ns = 0
+    _mean_slowdown = 1.0
+    # When the disk starts and ends its work for that request.
+    _work_start_ns = _work_end_ns = 0
     #: The part of an SSD's busy time that used no capacity: with a deeper queue, other accesses would have overlapped.
     spare_ns = 0.0
     #: The time for which requests have waited for the data of an SSD, beyond the capacity that they used.
@@ -124,6 +131,7 @@ class DiskQueue(ServiceQueue):
     _virtual_ns = 0.0
     # The request with a ticket that waits at the head of the queue for a piece of a bulk transfer.
     _parked: Job | None = None
+    _parked_until_ns = 0
     # Where the read ends that was queued last.
     _queued_end: Place | None = None
 
@@ -200,6 +208,53 @@ class DiskQueue(ServiceQueue):
                 insort(self._waiting, self._waiting.pop(), key=_RANK)
         return job
 
+    def set_slowdown(self, slowdown: float) -> None:
+        """Let all work take ``slowdown`` times as long as on a healthy disk from now on."""
+        now_ns = self._sim.now
+        ratio = slowdown / self.slowdown
+        self.slowdown = slowdown
+        self._free_ns = rescale_time(self._free_ns, now_ns, ratio)
+        if self._parked is not None:
+            self._parked_until_ns = rescale_time(self._parked_until_ns, now_ns, ratio)
+            self._sim.call_later(self._parked_until_ns - now_ns, self._unpark, self._parked)
+        more_held_ns = sum(self._rescale_job(job, ratio) for job in self._served)
+        self._add_busy(self._rescale_work(ratio) - more_held_ns)
+
+    def _rescale_work(self, ratio: float) -> int:
+        """Multiply the rest of the work for the last request by ``ratio``. Return the time that this adds."""
+        now_ns = self._sim.now
+        before_ns = self._work_end_ns - self._work_start_ns
+        if self._access is None or not before_ns:
+            return 0
+        self._work_start_ns = rescale_time(self._work_start_ns, now_ns, ratio)
+        self._work_end_ns = rescale_time(self._work_end_ns, now_ns, ratio)
+        more_ns = self._work_end_ns - self._work_start_ns - before_ns
+        more_slowdown = self._mean_slowdown * more_ns / before_ns
+        self._mean_slowdown += more_slowdown
+        self._meter(self._access, self._seek_ns, more_slowdown)
+        return more_ns
+
+    def _meter(self, access: Access, seek_ns: int, slowdown: float) -> None:
+        """Add ``slowdown`` times the parts of a request to the meters. ``seek_ns``: 0 if it needed no positioning."""
+        if access.extra_ns:
+            self.sync_ns += int(access.extra_ns * slowdown)
+        if seek_ns and not self._config.half_duplex:
+            self.spare_ns += (seek_ns - self._min_seek_ns) * slowdown
+            self.parallel_seek_ns += (self._config.seek - self._min_seek_ns) * slowdown
+        if access.is_bulk:
+            return
+        if access.is_read:
+            self.read_ns += int(access.transfer_ns * slowdown)
+        else:
+            self.write_ns += int(access.transfer_ns * slowdown)
+
+    def _add_busy(self, duration_ns: int) -> None:
+        """Correct the busy time by the difference between the work for a request and the time that it holds the queue."""
+        if self.power is not None:
+            self.power.add_busy(duration_ns)
+        if self.account is not None:
+            self.account.busy.add(duration_ns)
+
     def _start(self, job: Job) -> None:
         service = job.service
         if isinstance(service, _TicketedService) and (wait_ns := self._bulk_wait_ns(service)):
@@ -209,6 +264,7 @@ class DiskQueue(ServiceQueue):
                 job.since_ns = self._sim.now
             self._waiting = self._waiting or deque()
             self._waiting.appendleft(job)
+            self._parked_until_ns = self._sim.now + wait_ns
             self._sim.call_later(wait_ns, self._unpark, job)
         else:
             ServiceQueue._start(self, job)
@@ -240,6 +296,7 @@ class DiskQueue(ServiceQueue):
         """Drop every request without calling back."""
         super().clear()
         self._head, self._free_ns = None, 0
+        self._access = None
         self._last_rank.clear()
         self._unpark(self._parked)
 
@@ -261,32 +318,25 @@ class DiskQueue(ServiceQueue):
         access = work()
         if access is None:
             return 0
-        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn, is_read, commit_ns = access
+        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn, _, commit_ns = access
         config, now_ns, slowdown = self._config, self._sim.now, self.slowdown
         shared = self._network.shared.get(link)
         if shared is not None and not shared.flows:
             shared = None
-        if lead_ns:
-            self.sync_ns += int(lead_ns * slowdown)
         lead_ns += commit_ns
+        seek_ns = 0
         if (size_bytes or not lead_ns) and (place is None or place != self._head or shared is not None):
             # Bulk transfers that have left the queue are still outstanding, and deepen it for the next one.
             flows = len(shared.flows) if is_bulk and shared is not None else 0
             seek_ns = self.draw_positioning_ns(max(depth, len(self._waiting) + 1 + flows))
             lead_ns += seek_ns
-            if not config.half_duplex:
-                self.spare_ns += (seek_ns - self._min_seek_ns) * slowdown
-                self.parallel_seek_ns += (config.seek - self._min_seek_ns) * slowdown
+        self._meter(access, seek_ns, slowdown)
         self._head = None if place is None else (place[0], place[1] + size_bytes)
         resume_ns = config.seek if config.half_duplex and not is_bulk else 0
         if slowdown != 1.0:
             lead_ns, transfer_ns, resume_ns = (int(ns * slowdown) for ns in (lead_ns, transfer_ns, resume_ns))
         # The first piece of a bulk transfer is part of its flow, which has its own time and energy on the link.
         work_ns = lead_ns if is_bulk else lead_ns + transfer_ns
-        if is_read:
-            self.read_ns += work_ns - lead_ns
-        else:
-            self.write_ns += work_ns - lead_ns
         wait_ns = max(0, self._free_ns - now_ns)
         if shared is not None:
             # A request that was queued before the bulk transfers started does not wait for their pieces.
@@ -295,13 +345,15 @@ class DiskQueue(ServiceQueue):
             work_ns += shared.resumed_ns
         if not config.half_duplex:
             self._network.links.last_requests[link] = now_ns + wait_ns, now_ns + wait_ns + work_ns, weight
+        self._access = access
+        self._seek_ns = seek_ns
+        self._mean_slowdown = slowdown
+        self._work_start_ns = now_ns + wait_ns
+        self._work_end_ns = now_ns + wait_ns + work_ns
         if on_turn is not None:
             on_turn(wait_ns + lead_ns)
         held_ns = wait_ns + lead_ns + transfer_ns - overlap_ns
         self._free_ns = now_ns + held_ns + overlap_ns if overlap_ns else 0
         if work_ns != held_ns:
-            if self.power is not None:
-                self.power.add_busy(work_ns - held_ns)
-            if self.account is not None:
-                self.account.busy.add(work_ns - held_ns)
+            self._add_busy(work_ns - held_ns)
         return held_ns

@@ -20,7 +20,7 @@ divided by the same factor.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, Protocol, get_args
 
 from feitian_sim.hardware.flows import rates
@@ -30,7 +30,7 @@ from feitian_sim.hardware.network.config import FatTreeNetwork, TreeNetwork
 from feitian_sim.hardware.network.links import Links
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.hardware.sharing import SharedLink, SharedNetworkLink, SharingConfig, StallBudget, TrafficClass
-from feitian_sim.hardware.turns import FULL
+from feitian_sim.hardware.turns import FULL, rescale_time
 from feitian_sim.kernel import LATE, Owner, Simulation, Timer
 from feitian_sim.kernel.portable_math import plain_sum
 
@@ -46,15 +46,19 @@ class Flow:
         "_engine",
         "_on_done",
         "_on_fail",
+        "arrival_ns",
+        "disks_ready_ns",
         "final_bytes",
         "holds",
         "is_seeking",
+        "limit_bytes_per_s",
         "machines",
         "number",
         "owner",
         "path",
         "place",
         "ready_ns",
+        "served",
         "shared",
         "size_bytes",
         "size_factor",
@@ -101,6 +105,12 @@ class Flow:
         self.size_factor = 1.0
         #: The number of disks that it still waits for, and the earliest time of its first byte.
         self.holds = self.ready_ns = 0
+        #: That time is the latest of these: when its path lets it start, and when each disk does, by the disk's link.
+        self.arrival_ns = 0
+        self.disks_ready_ns: dict[int, int] = {}
+        #: The disks that queue it, each with its link, and its rate limit apart from them.
+        self.served: Sequence[tuple[Any, int]] = ()
+        self.limit_bytes_per_s = 0.0
         #: The links on its path where small requests may meet it.
         self.shared: list[SharedLink] = []
         self.stall: Timer | None = None
@@ -274,7 +284,8 @@ class FlowEngine:
         if links.delay_ns:
             way_ns += links.added_ns(path)
         if holds:
-            flow.holds, flow.ready_ns = holds, sim.now + way_ns
+            flow.holds = holds
+            flow.ready_ns = flow.arrival_ns = sim.now + way_ns
         elif way_ns:
             self._await(flow, sim.now + way_ns)
         else:
@@ -282,11 +293,45 @@ class FlowEngine:
             self._flows_changed()
         return flow
 
-    def release(self, flow: Flow, delay_ns: int) -> None:
-        """Record that one of the flow's disks is ready in ``delay_ns``; the flow starts once all are ready."""
+    def release(self, flow: Flow, link: int, delay_ns: int) -> None:
+        """Record that the disk of ``link`` is ready for a flow in ``delay_ns``; the flow starts once all are ready."""
         flow.holds -= 1
-        flow.ready_ns = max(flow.ready_ns, self.sim.now + delay_ns)
+        ready_ns = flow.disks_ready_ns[link] = self.sim.now + delay_ns
+        flow.ready_ns = max(flow.ready_ns, ready_ns)
         if not flow.holds and flow.active:
+            self._await(flow, flow.ready_ns)
+
+    def rescale_disk(self, links: Collection[int], ratio: float, find_cap: Callable[[Flow], float]) -> None:
+        """Let the rest of the positioning and of the turns on a disk's ``links`` take ``ratio`` times as long.
+
+        ``find_cap`` returns the new rate limit of a flow that the disk serves.
+        """
+        now_ns = self.sim.now
+        requests = self._links.last_requests
+        for link in links:
+            if link in requests:
+                start_ns, end_ns, weight = requests[link]
+                requests[link] = rescale_time(start_ns, now_ns, ratio), rescale_time(end_ns, now_ns, ratio), weight
+            if link in self.shared:
+                self.shared[link].rescale(now_ns, ratio)
+                for slot in self._stall_budgets.keys() & self.shared[link].flows:
+                    self._stall_budgets[slot] = StallBudget(now_ns)
+        for slot, flow in self._flows.items():
+            for _, link in flow.served:
+                if link in links:
+                    self._slots.set_own_cap(slot, find_cap(flow))
+                    self._rescale_positioning(flow, link, ratio)
+        self.solve_all_soon()
+
+    def _rescale_positioning(self, flow: Flow, link: int, ratio: float) -> None:
+        now_ns = self.sim.now
+        if flow.disks_ready_ns.get(link, 0) <= now_ns:
+            return
+        flow.disks_ready_ns[link] = rescale_time(flow.disks_ready_ns[link], now_ns, ratio)
+        before_ns = flow.ready_ns
+        flow.ready_ns = max(flow.arrival_ns, *flow.disks_ready_ns.values())
+        if not flow.holds and flow.ready_ns != before_ns:
+            self._coming[before_ns].remove(flow)
             self._await(flow, flow.ready_ns)
 
     def extend(self, flow: Flow, links: tuple[int, ...]) -> None:

@@ -110,6 +110,12 @@ class Slots:
         """Set the flow's present rate limit: 0 while it is blocked."""
         self._float_rows[CAP][slot] = cap
 
+    def set_own_cap(self, slot: int, cap: float) -> None:
+        """Change the flow's own rate limit; a blocked flow stays blocked."""
+        self.own_cap[slot] = cap
+        if self._float_rows[CAP][slot]:
+            self.limit(slot, cap)
+
     def release(self, slot: int) -> None:
         """Free the slot of an ended flow, once the solver no longer refers to it."""
         self._free.append(slot)

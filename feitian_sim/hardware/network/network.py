@@ -160,7 +160,7 @@ class Network:
         assert weight > 0.0, weight
         assert cap_bps is None or cap_bps > 0, cap_bps
         stops = (source, *via, target)
-        cap = bytes_per_s(cap_bps) if cap_bps is not None else math.inf
+        cap = limit = bytes_per_s(cap_bps) if cap_bps is not None else math.inf
         number = self._flows.count
         path = self._way(stops, number) if via else self.topology.route(source.index, target.index, number)
         served, streams = [], 0.0
@@ -186,6 +186,8 @@ class Network:
         if ticket is not None:
             ticket.on_withdraw.append(flow.cancel)
         if served and flow.active:
+            flow.served = served
+            flow.limit_bytes_per_s = limit
             for disk, link in served:
                 disk.serve(flow, link, ticket)
         return flow
@@ -230,11 +232,21 @@ class Network:
         for callback in self.on_speed_change:
             callback()
 
-    def release(self, flow: Flow, delay_ns: int, links: tuple[int, ...] = ()) -> None:
-        """Record that a disk is ready for a flow after ``delay_ns``, and append ``links`` to the flow's path."""
+    def rescale_disk(self, disk: Disk, ratio: float) -> None:
+        """Apply a disk's new speed to the transfers that it has taken on: work takes ``ratio`` times as long as before."""
+        self._flows.rescale_disk(dict.fromkeys((*disk.read_links, *disk.write_links)), ratio, self._find_cap)
+
+    def _find_cap(self, flow: Flow) -> float:
+        if flow.size_bytes > self.disk_piece_bytes:
+            return flow.limit_bytes_per_s
+        disk_rates: list[float] = [disk.bytes_per_s(link) for disk, link in flow.served]
+        return min(flow.limit_bytes_per_s, *disk_rates)
+
+    def release(self, flow: Flow, link: int, delay_ns: int, links: tuple[int, ...] = ()) -> None:
+        """Record that the disk of ``link`` is ready for a flow after ``delay_ns``, and append ``links`` to its path."""
         if links and flow.active:
             self._flows.extend(flow, links)
-        self._flows.release(flow, delay_ns)
+        self._flows.release(flow, link, delay_ns)
 
     def count_bytes(self, link_class: str, size_bytes: int) -> None:
         """Add the bytes of a message or a small disk request to the traffic counter of ``link_class``."""
