@@ -29,6 +29,15 @@ def _draw_positioning_ns(traffic: Traffic, disk: Disk, depth: int) -> int:
     return int(mean_ns * traffic.seek_factors[disk.model, _draw_quantile(disk)])
 
 
+@inlined
+def _wait_for_disk(traffic: Traffic, leg: Leg, disk: Disk, ready_ns: int) -> None:
+    """Record when one of its disks lets a leg continue."""
+    leg.ready_ns = max(leg.ready_ns, ready_ns)
+    for position in range(leg.disk_count):
+        if traffic.leg_disks[leg.number, position] == disk.number:
+            traffic.leg_ready_ns[leg.number, position] = ready_ns
+
+
 def _enqueue(
     traffic: Traffic, disk: Disk, leg: int, link: int, traffic_class: int, transfer_ns: int, may_reorder: bool
 ) -> Access:
@@ -104,7 +113,7 @@ def queue_transfer(traffic: Traffic, leg: Leg, disk: Disk) -> None:
         add_hop(traffic, leg, disk.slow_write_link if leg.is_write else disk.slow_read_link)
         if not model.has_head:
             seek_ns = int(_draw_positioning_ns(traffic, disk, depth=1) * disk.slowdown)
-            leg.ready_ns = max(leg.ready_ns, traffic.progress.now_ns + seek_ns)
+            _wait_for_disk(traffic, leg, disk, traffic.progress.now_ns + seek_ns)
             return
     else:
         leg.max_rate = min(leg.max_rate, rate / (disk.slowdown or 1.0))
@@ -123,7 +132,7 @@ def queue_sync(traffic: Traffic, leg: Leg, disk: Disk, has_records: bool) -> Non
     commit_ns = 0 if has_records else model.commit_ns
     traffic_class = NORMAL if commit_ns else ONLINE
     if model.safe_cache_bytes:
-        leg.ready_ns = max(leg.ready_ns, traffic.progress.now_ns + int(CACHE_SYNC_NS * disk.slowdown))
+        _wait_for_disk(traffic, leg, disk, traffic.progress.now_ns + int(CACHE_SYNC_NS * disk.slowdown))
         owner = -1
         traffic_class = BACKGROUND if traffic.settings.has_classes else ONLINE
         # Records join a write-back that is still queued.
@@ -177,6 +186,9 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
         # Copies pay for their own positioning.
         work_ns += turns.resumed_ns if link.flows else 0
     disk.work_ns += work_ns
+    disk.write_work_ns += work_ns if access.link != disk.read_link else 0
+    disk.work_start_ns = now_ns + wait_ns
+    disk.work_end_ns = now_ns + wait_ns + work_ns
     disk.accesses += int(not access.is_bulk)
     disk.bulk_accesses += int(access.is_bulk)
     disk.virtual_ns = access.rank
@@ -209,7 +221,7 @@ def serve_disk(table: Table, traffic: Traffic, disk: Disk) -> None:
             disk.cached_ns -= access.transfer_ns
         else:
             leg.holds = leg.holds - 1
-            leg.ready_ns = max(leg.ready_ns, ready_ns)
+            _wait_for_disk(traffic, leg, disk, ready_ns)
             release(traffic, leg)
     if disk.waiting:
         schedule(traffic, ~disk.number, disk.free_ns)

@@ -124,6 +124,7 @@ def start_leg(
         source, target = (previous, machine) if leg.is_write else (machine, previous)
         path_ns += add_route(traffic, leg, source, target, request.draw)
         traffic.leg_disks[leg.number, leg.disk_count] = disk.number
+        traffic.leg_ready_ns[leg.number, leg.disk_count] = now_ns
         leg.disk_count += 1
         if not leg.is_in_memory:
             queue_transfer(traffic, leg, disk)

@@ -360,6 +360,9 @@ class Disk(Record):
     #: Its last draw is derived from these two.
     seed: int
     draws: int
+    #: When the work for its last access starts and ends.
+    work_start_ns: int
+    work_end_ns: int
     #: When its last commit started.
     committed_ns: int
     #: The virtual time of fair queueing.
@@ -368,6 +371,8 @@ class Disk(Record):
     work_ns: int
     accesses: int
     bulk_accesses: int
+    #: The part of ``work_ns`` that was for writes and syncs on a solid-state disk.
+    write_work_ns: int
     #: Since monitoring last collected them: the accesses that were served, and the sum of their times with waiting.
     served: int
     latency_ns: int
@@ -585,6 +590,8 @@ class Traffic(NamedTuple):
     legs: Rows[Leg]
     #: [legs, longest pipeline].
     leg_disks: Ints
+    #: In the same shape: when each of these disks lets the leg continue.
+    leg_ready_ns: Ints
     hops: Rows[Hop]
     accesses: Rows[Access]
     #: Stacks of unused rows.

@@ -58,6 +58,13 @@ def pop_timer(traffic: Traffic) -> int:
     return owner
 
 
+def reschedule(traffic: Traffic, owner: int, time_ns: int) -> None:
+    """Move the timer of a leg to an earlier or later time."""
+    _sift_up(traffic, traffic.timer_positions[owner], -1, owner)
+    pop_timer(traffic)
+    schedule(traffic, owner, time_ns)
+
+
 @inlined
 def new_leg(traffic: Traffic, request: int) -> Leg:
     """Take an unused leg for a request, or for the master's log if ``request`` is -1."""

@@ -26,6 +26,7 @@ from feitian_sim.pangu.batched.copies.state import HEAD
 from feitian_sim.pangu.batched.requests.copy_list import list_copies
 from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
+from feitian_sim.pangu.batched.requests.speed_changes import rescale_links
 from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
 from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
@@ -35,6 +36,7 @@ from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_by
 from feitian_sim.pangu.loads.batched.mean_load import (
     ACCESSES,
     BUSY_NS,
+    OPPOSITE_NS,
     QUEUE_NS,
     SMALL_ACCESSES,
     WORK_ROWS,
@@ -142,6 +144,8 @@ class RequestHardware:
         )
         # The state of the hardware when its speeds were last read.
         self._capacity = links.capacity.copy()
+        # The capacity of each link when it last had any.
+        self._working_capacity = links.capacity.copy()
         self._contended = dict(links.contended)
         self._bandwidth = np.array(
             [
@@ -261,11 +265,26 @@ class RequestHardware:
         hardware = self._datacenter.network.links
         if self._contended != hardware.contended or not np.array_equal(self._capacity, hardware.capacity):
             self._read_speeds()
+            self._rescale_work()
         # The loop rescales a disk's capacity whenever its streams change, which accumulates rounding errors.
         links = self.traffic.links
         heads = self.mean.heads
         links["capacity"][heads] = self._capacity[heads] / SECOND / links["stream_slowdown"][heads]
         review_legs(self._cell.table.arrays, self.traffic)
+
+    def _rescale_work(self) -> None:
+        """Apply the new speeds to the accesses and messages in service, and correct the busy times that they were charged."""
+        capacity = np.where(self._capacity > 0, self._capacity, self._working_capacity)
+        ratios = np.divide(self._working_capacity, capacity, out=np.ones(len(capacity)), where=self._working_capacity > 0)
+        self._working_capacity = capacity
+        if (ratios == 1.0).all():
+            return
+        weight = self.traffic.progress.weight
+        added_ns = np.zeros(len(ratios))
+        rescale_links(self.traffic, ratios, added_ns)
+        added_ns = np.maximum(added_ns, -self._busy_ns / weight)
+        self._busy_ns += weight * added_ns
+        self._capacity_check.add_requests(added_ns, service_ns=self._service_ns * (added_ns > 0), weight=weight)
 
     def _read_speeds(self) -> None:
         traffic = self.traffic
@@ -352,6 +371,10 @@ class RequestHardware:
             work[QUEUE_NS, links] = disks["work_ns"]
             work[ACCESSES, links] = disks["accesses"] + disks["bulk_accesses"]
             work[SMALL_ACCESSES, links] = disks["accesses"]
+        ssds = np.flatnonzero(disks["read_link"] != disks["write_link"])
+        work[OPPOSITE_NS, disks["read_link"][ssds]] = disks["write_work_ns"][ssds]
+        work[OPPOSITE_NS, disks["write_link"][ssds]] = disks["work_ns"][ssds] - disks["write_work_ns"][ssds]
+        disks["write_work_ns"] = 0
         disks["bulk_accesses"] = 0
         busy_ns = np.divide(work_bytes * float(SECOND), capacity, out=work[BUSY_NS], where=capacity > 0)
         busy_ns += work[QUEUE_NS]
