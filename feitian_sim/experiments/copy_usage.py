@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from feitian_sim.experiments.bottleneck import detection_bottleneck
-from feitian_sim.experiments.results.usage import FULL, Activity, Remark, Usage, select_most_used
+from feitian_sim.experiments.results.usage import FULL, MIN_COST_RATIO, Activity, Remark, Usage, select_most_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import Tables, rows
@@ -14,9 +14,10 @@ from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import BelowMinimum, Repair, RepairLimited
+from feitian_sim.pangu.load_limits import COMMIT_KEYS
 from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
 from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
-from feitian_sim.pangu.move_facts import CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
+from feitian_sim.pangu.move_facts import CommitTime, CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.throttle import Throttle
 from feitian_sim.runtime.limitations import LINKS
@@ -113,13 +114,15 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
         return ()
     means = dict(zip(facts["resource_type"].tolist(), facts["mean_ratio"].tolist(), strict=True))
     busiest = dict(zip(facts["resource_type"].tolist(), facts["busiest_ratio"].tolist(), strict=True))
+    commit_ratio = run.tables.lookup(CommitTime.kind, "activity", "mean_ratio").get(activity, 0.0)
+    cost_keys = {"disk": COMMIT_KEYS} if commit_ratio > MIN_COST_RATIO * means.get("disk", 0.0) else {}
     hardware = [
         Usage(
             name=resource.name,
             label=resource.plural or resource.label,
             mean_ratio=means[resource.name],
             busiest_ratio=busiest[resource.name],
-            keys=resource.list_keys(run.scenario),
+            keys=tuple(dict.fromkeys((*resource.list_keys(run.scenario), *cost_keys.get(resource.name, ())))),
         )
         for resource in RESOURCE_TYPES
         if resource.name in means
@@ -148,7 +151,7 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
                 name=name, label=label, mean_ratio=means.get(name, 0.0), measure="of the time copies waited", keys=set_by
             )
         )
-    costs = list(_list_copy_costs(activity, run, sections, copy_bytes=round(size_bytes / copies))) if copies else []
+    costs = list(_list_copy_costs(activity, run, sections, copies=copies, size_bytes=size_bytes)) if copies else []
     shown = select_most_used([*usages, *costs])
     # What holds a slot for most of its time is shown with the slots, unless it has a row. Only finished copies tell.
     holding_keys = tuple(key for cost in costs if cost.mean_ratio > 0.5 and cost not in shown for key in cost.keys)
@@ -161,11 +164,14 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     )
 
 
-def _list_copy_costs(activity: str, run: MeasuredRun, sections: tuple[str, ...], *, copy_bytes: int) -> Iterator[Usage]:
+def _list_copy_costs(
+    activity: str, run: MeasuredRun, sections: tuple[str, ...], *, copies: float, size_bytes: float
+) -> Iterator[Usage]:
     """Yield how much of its rate limit the mean finished copy used, and the shares of its time for fixed costs."""
     config = run.config(PanguConfig)
     if not (held_s := _measure_held_s(activity, run.tables)):
         return
+    copy_bytes = round(size_bytes / copies)
     reads = config.scheme.repair_read_count if activity == "repair" else 1
     throttle = Throttle.for_cluster(config.limits_by_section[sections[0]], run.scenario.cluster, reads)
     limited_bytes = copy_bytes
@@ -180,12 +186,14 @@ def _list_copy_costs(activity: str, run: MeasuredRun, sections: tuple[str, ...],
     )
     dispatch_ns = config.repair.compute_dispatch_ns(copy_bytes, config.scheme.data_count)
     decode_ns = config.coding.compute_cpu_ns(reads * copy_bytes) if reads > 1 else 0
-    for name, label, cost_ns, key in (
-        ("dispatch", "starting a copy", dispatch_ns, "pangu.repair.dispatch_cost"),
-        ("decoding", "decoding", decode_ns, "pangu.coding.core_rate"),
+    commit_ns = run.tables.lookup(CommitTime.kind, "activity", "copies_s").get(activity, 0.0) * SECOND / copies
+    for name, label, cost_ns, keys in (
+        ("dispatch", "starting a copy", dispatch_ns, ("pangu.repair.dispatch_cost",)),
+        ("decoding", "decoding", decode_ns, ("pangu.coding.core_rate",)),
+        ("commits", "seeks to the log", commit_ns, COMMIT_KEYS),
     ):
         ratio = min(1.0, cost_ns / SECOND / held_s)
-        yield Usage(name=name, label=label, mean_ratio=ratio, measure="of a copy's time", keys=(key,), is_capacity=False)
+        yield Usage(name=name, label=label, mean_ratio=ratio, measure="of a copy's time", keys=keys, is_capacity=False)
 
 
 def _measure_held_s(activity: str, tables: Tables) -> float:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
-from feitian_sim.experiments.results.usage import FULL, Activity, Remark, Usage, select_most_used
+from feitian_sim.experiments.results.usage import FULL, MIN_COST_RATIO, Activity, Remark, Usage, select_most_used
 from feitian_sim.hardware.bottleneck_metrics import metric_id
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.resources import FLOW_CONTROL, ResourceType
@@ -13,9 +13,6 @@ from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.load_limits import LOAD_LIMITS, RelatedKeys, ServiceCost, Wait, measure_costs_s
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import resource_types
-
-#: A cost is listed from this share of the response time, or of the busy time of its resource. Source: own choice.
-_MIN_COST_RATIO = 0.3
 
 
 def measure_load(run: MeasuredRun) -> Activity:
@@ -56,7 +53,7 @@ def _measure_resource(
     own_costs = [cost for cost in costs if cost.resource_type == resource.name]
     # Some costs are known only for all resources of a type together.
     where = busiest if any(run.read_meter(cost.meter, busiest) for cost in own_costs) else ""
-    min_cost_s = _MIN_COST_RATIO * run.read_meter(resource.name, where)
+    min_cost_s = MIN_COST_RATIO * run.read_meter(resource.name, where)
     cost_keys = [key for cost in own_costs if cost.read_s(run, where) > min_cost_s for key in cost.keys]
     keys = (*resource.list_keys(run.scenario), *cost_keys, *_list_related_keys(resource.name, run, related))
     return Usage(
@@ -88,7 +85,7 @@ def _list_costs(run: MeasuredRun, costs: Sequence[ServiceCost], related: Sequenc
     total_s = max(math.fsum(times_s.values()), run.request_s)
     for cost, time_s in times_s.items():
         ratio = run.divide_by_requests(cost.elapsed(run, time_s)) if cost.elapsed else time_s / total_s
-        if ratio >= _MIN_COST_RATIO:
+        if ratio >= MIN_COST_RATIO:
             measure = "of a request's time" if cost.elapsed or total_s == run.request_s else "of all service time"
             yield Usage(
                 name=cost.meter,

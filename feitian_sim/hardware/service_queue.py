@@ -1,7 +1,8 @@
 """A FIFO queue with identical servers: the common model of CPU cores and disk heads.
 
 Each job belongs to an owner (a simulated process). When the owner dies, its waiting and running jobs are dropped, and the
-freed servers take the next jobs at once (design rule 4). A change of speed applies at once, also to the rest of the jobs in service.
+freed servers take the next jobs at once (design rule 4).
+A change of speed applies at once, also to the rest of the jobs in service.
 """
 
 from __future__ import annotations

@@ -322,7 +322,10 @@ def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, fl
     # What the head does for bulk transfers beyond reading and writing is seeking.
     seek_s = max(0.0, by_link.get(disk.read_links[-1], 0.0) - read_s - write_s)
     seek_ns = disk.queue_busy_ns - queue.spare_ns - queue.read_ns - queue.write_ns - queue.sync_ns
-    totals_s["disk.seek", disk.name, _TOTAL] = seek_s + seek_ns / SECOND
+    commit_ns = queue.commit_ns + disk.bulk_commit_ns
+    totals_s["disk.seek", disk.name, _TOTAL] = seek_s + (seek_ns - commit_ns) / SECOND
+    if commit_ns:
+        totals_s["disk.commit", disk.name, _TOTAL] = commit_ns / SECOND
     totals_s["disk.parallel_seek", "", _TOTAL] += queue.parallel_seek_ns / SECOND
     totals_s["disk.read", disk.name, _TOTAL] = read_s + queue.read_ns / SECOND
     totals_s["disk.write", disk.name, _TOTAL] = write_s + queue.write_ns / SECOND

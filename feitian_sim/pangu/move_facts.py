@@ -51,6 +51,17 @@ class CopyUsage(Fact):
     busiest_ratio: float
 
 
+@fact("pangu.commit_time", canonical=False)
+class CommitTime(Fact):
+    """Emitted at the end of a run: what ``pangu.commit_seeks`` took of the disks during an ``activity``."""
+
+    activity: str
+    #: The time of the commits of copies, summed over the disks.
+    copies_ns: int
+    #: The share of all disks' time, with the commits of clients.
+    mean_ratio: float
+
+
 @fact("pangu.slots_held", canonical=False)
 class SlotsHeld(Fact):
     """Emitted at the end of a batched run, whose facts merge copies: the mean duration of one finished copy."""

@@ -8,6 +8,7 @@ import pytest
 
 from feitian_sim.kernel import MIB
 from feitian_sim.scenario import build, load, load_text
+from tests.support.utilisation import find_activity, format_utilisation, list_shown_keys
 
 pytestmark = pytest.mark.parametrize("model", ["explicit", "batched"])
 SEEK_S = 0.01
@@ -81,6 +82,33 @@ def test_a_repair_commits_each_object_after_its_transfer(model: str, settings: t
 def test_a_move_commits_each_object(model: str, settings: tuple[str, ...], piece_mib: int):
     metrics = measure(model, DATASET, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m0}}]", *settings)
     assert metrics["pangu.drain_bytes_per_s"] == pytest.approx(piece_mib * MIB / (17 * SEEK_S), rel=0.1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("settings", [(), (CACHED,)])
+def test_the_utilisation_of_a_repair_names_the_commits(model: str, settings: tuple[str, ...]):
+    """Of a copy's 17 seeks in sequence, 16 are commits. One of the four disks makes them at a time."""
+    loss = "faults=[{kind: machine-loss, at: 5s, target: {machine: r3/m0}}]"
+    result = build(load_text(SCENARIO, overrides=[f"pangu.model={model}", DATASET, loss, *settings])).run()
+    usages = {usage.name: usage for usage in find_activity(result, "repair").usages}
+    if settings:
+        assert "pangu.commit_seeks" not in list_shown_keys(result, "repair")
+        return
+    assert usages["commits"].mean_ratio == pytest.approx(16 / 17, abs=0.02)
+    assert result.tables.last("pangu.commit_time", "mean_ratio") == pytest.approx(16 / 17 / 4, abs=0.01)
+    assert "pangu.commit_seeks" in usages["disk"].keys
+    assert "pangu.commit_seeks = 2" in format_utilisation(result)
+
+
+@pytest.mark.slow
+def test_the_utilisation_of_a_load_names_the_commits(model: str):
+    """A write takes three seeks on each disk, and two of them are its commit."""
+    writer = "load=[{kind: write, start: 1s, clients: 1, file_size: 128KiB}]"
+    settings = [f"pangu.model={model}", "duration=3s", "cluster.racks=3", "pangu.dataset={bytes: 1MiB}", writer]
+    result = build(load_text(SCENARIO, overrides=settings)).run()
+    usages = {usage.name: usage for usage in find_activity(result, "load").usages}
+    assert usages["disk.commit"].mean_ratio == pytest.approx(2 / 3, abs=0.03)
+    assert "pangu.commit_seeks" in usages["disk"].keys
 
 
 @pytest.mark.slow

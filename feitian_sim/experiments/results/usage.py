@@ -12,6 +12,8 @@ _MAX_SHOWN = 3
 _MIN_RATIO = 0.005
 #: A resource that is used less is listed without its settings, unless it is the most used one.
 _MIN_LIMIT_RATIO = 0.3
+#: A cost is listed from this share of the response time, or of the busy time of its resource. Source: own choice.
+MIN_COST_RATIO = 0.3
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

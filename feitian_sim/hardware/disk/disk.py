@@ -102,6 +102,8 @@ class Disk:
     _fault_factor = _variation = 1.0
     #: The share of its time that scrubbing takes from all other work.
     scrub_share = 0.0
+    #: The time of the seeks to a log that went through :meth:`position`. The caller adds it.
+    bulk_commit_ns = 0
     # When the last commit to a log started.
     _committed_ns = -1
 

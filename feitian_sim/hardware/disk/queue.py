@@ -112,8 +112,8 @@ class DiskQueue(ServiceQueue):
     account: DiskAccount | None
     #: Factor by which everything takes longer than on a healthy disk.
     slowdown = 1.0
-    #: The time spent so far on the transfers of small reads and writes, and on syncs.
-    read_ns = write_ns = sync_ns = 0
+    #: The time spent so far on the transfers of small reads and writes, on syncs, and on the seeks of their commits.
+    read_ns = write_ns = sync_ns = commit_ns = 0
     # The request that started last, its positioning on a healthy disk, and the mean slowdown over its work.
     _access: Access | None = None
     _seek_ns = 0
@@ -238,6 +238,8 @@ class DiskQueue(ServiceQueue):
         """Add ``slowdown`` times the parts of a request to the meters. ``seek_ns``: 0 if it needed no positioning."""
         if access.extra_ns:
             self.sync_ns += int(access.extra_ns * slowdown)
+        if access.commit_ns:
+            self.commit_ns += int(access.commit_ns * slowdown)
         if seek_ns and not self._config.half_duplex:
             self.spare_ns += (seek_ns - self._min_seek_ns) * slowdown
             self.parallel_seek_ns += (self._config.seek - self._min_seek_ns) * slowdown

@@ -233,7 +233,7 @@ class Network:
             callback()
 
     def rescale_disk(self, disk: Disk, ratio: float) -> None:
-        """Apply a disk's new speed to the transfers that it has taken on: work takes ``ratio`` times as long as before."""
+        """Apply a disk's new speed to its transfers: work takes ``ratio`` times as long as before."""
         self._flows.rescale_disk(dict.fromkeys((*disk.read_links, *disk.write_links)), ratio, self._find_cap)
 
     def _find_cap(self, flow: Flow) -> float:

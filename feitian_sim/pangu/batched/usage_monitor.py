@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.arrays import Floats
@@ -33,7 +35,9 @@ class UsageMonitor:
 
     def sample_requests(self, busy_s: Floats) -> None:
         """Note the seconds that requests have taken of each link until now."""
-        self._requests.sample(busy_s, self._datacenter.sim.now, self._measure_active_ns())
+        sim = self._datacenter.sim
+        commit_s = sim.costs_ns.get(("disk.commit", ""), 0) / SECOND
+        self._requests.sample(busy_s, sim.now, self._measure_active_ns(), client_commit_s=commit_s)
 
     def _measure_active_ns(self) -> dict[str, int]:
         lanes = self._scheduler.lanes
@@ -64,7 +68,10 @@ class UsageMonitor:
         self._is_sample_deferred = False
         scheduler = self._scheduler
         active_ns = self._measure_active_ns()
-        self._copies.sample(scheduler.speeds.sum_busy_ns() / SECOND, scheduler.active_ns, active_ns)
+        commit_s = math.fsum(lane.commit_s for lane in scheduler.lanes)
+        self._copies.sample(
+            scheduler.speeds.sum_busy_ns() / SECOND, scheduler.active_ns, active_ns, copy_commit_s=commit_s
+        )
         if self._cell.jobs is not None:
             self._jobs.sample(self._cell.jobs.streams.busy_ns / SECOND, scheduler.clock_ns, active_ns)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from feitian_sim.hardware import Disk
 from feitian_sim.kernel import Owner
@@ -21,8 +22,15 @@ def commit_copy(
     def sync(_reason: str = "") -> None:
         disk.sync(owner, on_durable)
 
+    def count_and_sync(seeks: int) -> None:
+        disk.bulk_commit_ns += int(seeks * disk.config.commit_seek_ns * disk.slow_factor)
+        sync()
+
     if config.commit_seeks and disk.config.commit_seek_ns:
         seeks = config.copy_commit_seeks * config.repair.count_objects(size_bytes, data_count)
-        disk.position(seeks, owner, on_done=sync, on_fail=sync, weight=config.repair.weight, traffic_class="background")
+        on_done = partial(count_and_sync, seeks)
+        disk.position(
+            seeks, owner, on_done=on_done, on_fail=sync, weight=config.repair.weight, traffic_class="background"
+        )
     else:
         sync()

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.utilization import measure_link_busy_s
+from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.copy_meter import CopyMeter, emit_copy_usage
 from feitian_sim.pangu.master.moves import Reason
 from feitian_sim.pangu.master.repair.backfills import BackfillScheduler
@@ -62,7 +63,14 @@ class UsageMonitor:
             self._waited_ns[activity][limit] += self._sim.now - self._since_ns
         if waits.keys() != self._waits.keys():
             active_ns = {activity: waited_ns.total() for activity, waited_ns in self._waited_ns.items()}
-            self._meter.sample(measure_link_busy_s(self._datacenter), self._sim.now, active_ns)
+            disks = [disk for machine in self._datacenter.machines for disk in machine.disks]
+            self._meter.sample(
+                measure_link_busy_s(self._datacenter),
+                self._sim.now,
+                active_ns,
+                copy_commit_s=sum(disk.bulk_commit_ns for disk in disks) / SECOND,
+                client_commit_s=sum(disk.queue.commit_ns for disk in disks) / SECOND,
+            )
         self._waits = waits
         self._since_ns = self._sim.now
 

@@ -71,6 +71,13 @@ def _draw_busy_repair(model: str, random: Random) -> Node:
     return scenario | {"duration": "50s", "sample_every": "50s", "load": [load]}
 
 
+def _draw_committed_repair(model: str, random: Random) -> Node:
+    scenario = _draw_repair(model, random)
+    scenario["pangu"]["commit_seeks"] = 1
+    scenario["pangu"]["repair"]["object_size"] = "4MiB"
+    return scenario
+
+
 def _draw_throttles(random: Random) -> Node:
     return {"per_server": 8, "per_cluster": 32, "bandwidth": f"{random.choice((800, 1600))}MB/s"}
 
@@ -103,6 +110,7 @@ _COMMON = (
 _REPAIR = (*_COMMON, *_list_knobs("pangu", capacities="coding.core_rate", costs="repair.delay"))
 _DRAIN = (*_COMMON, *_list_knobs("pangu.drain", capacities="per_server per_cluster bandwidth"))
 _BALANCE = (*_COMMON, *_list_knobs("pangu.rebalance", capacities="per_server per_cluster bandwidth", costs="interval"))
+_COMMITS = _list_knobs("pangu", costs="commit_seeks")
 _RISK = (*_REPAIR, Remedy("lower", "pangu.heartbeat.timeout"), Remedy("lower", "pangu.heartbeat.scan"))
 
 FAMILIES = (
@@ -114,6 +122,16 @@ FAMILIES = (
             ("drain", _draw_drain, _DRAIN, "pangu.drain_s.max"),
             ("balance", _draw_growth, _BALANCE, "pangu.balancing_s"),
         )
+    ),
+    *(
+        Family(
+            f"{prefix}committed-repair",
+            partial(_draw_committed_repair, model),
+            _COMMITS,
+            "pangu.restore_after_detection_s",
+            "repair",
+        )
+        for model, prefix in (("explicit", ""), ("batched", "batched-"))
     ),
     Family("batched-risk", partial(_draw_repair, "batched"), _RISK, "pangu.time_at_risk_s", "repair"),
 )

@@ -201,6 +201,12 @@ def _draw_single_writer(random: Random) -> Node:
     return set_value(_draw_files("write", "explicit", random), "load[0].clients", 1)
 
 
+def _draw_committed_writes(model: str, random: Random) -> Node:
+    scenario = _draw_files("write", model, random) | {"cluster": _draw_cluster(random)}
+    scenario = set_value(scenario, f"{_DISK}.seek", "500us")
+    return set_value(set_value(scenario, "load[0].file_size", "128KiB"), "pangu.commit_seeks", 1)
+
+
 def _draw_inbox(random: Random) -> Node:
     return set_value(_draw_service(random), "kuafu.inbox", "16KiB")
 
@@ -333,6 +339,15 @@ FAMILIES = (
     Family("batched-reads", partial(_draw_files, "read", "batched"), _READS, "pangu.read_bytes_per_s"),
     Family("writes", partial(_draw_files, "write", "explicit"), _WRITES, "pangu.write_bytes_per_s"),
     Family("batched-writes", partial(_draw_files, "write", "batched"), _WRITES, "pangu.write_bytes_per_s"),
+    *(
+        Family(
+            f"{prefix}committed-writes",
+            partial(_draw_committed_writes, model),
+            _list_knobs(costs="pangu.commit_seeks"),
+            "pangu.write_bytes_per_s",
+        )
+        for model, prefix in (("explicit", ""), ("batched", "batched-"))
+    ),
     Family("small-reads", _draw_small_reads, _SMALL_READS, "pangu.read_bytes_per_s"),
     Family("jobs", partial(_draw_jobs, "explicit"), _JOBS, "fuxi.job_completion_s.mean"),
     Family("batched-jobs", partial(_draw_jobs, "batched"), _JOBS, "fuxi.job_completion_s.mean"),

@@ -28,6 +28,8 @@ def plant_key(name: str, key: str) -> Planted:
         ("calls", "kuafu.window"),
         ("nuwa-writes", "cluster.machine.disk.sync_latency"),
         ("batched-writes", "cluster.machine.disk.seek"),
+        ("batched-committed-writes", "pangu.commit_seeks"),
+        ("committed-repair", "pangu.commit_seeks"),
         ("batched-jobs", "cluster.machine.memory"),
         ("batched-jobs", "fuxi.resources.virtual.slots"),
         ("batched-jobs", "load[0].jobs[0].tasks.work.workers"),

@@ -467,6 +467,7 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     _replace_piece(table, copies, copy, piece_bytes)
     table.states[group] &= 255 - RETRIED
     _add_totals(lane, copy, pieces, pieces * piece_bytes, queued_ns, progress.clock_ns)
+    lane.commit_s += pieces * (copy.commit_seeks * (copies.seek_ns[copy.target_disk] / 1e9))
     if len(copies.log):
         _log(copies, copy, queued_ns, pieces, pieces * piece_bytes)
     if copy.step != NO_STEP:

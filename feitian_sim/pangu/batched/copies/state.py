@@ -145,6 +145,8 @@ class Lane(Record):
     #: The time in progress until then, and the summed durations of the finished real copies.
     progress_ns: int
     held_s: float
+    #: The time that the disks have spent on the commits of those copies.
+    commit_s: float
     #: What the finished real copies have read from their busiest source server.
     source_bytes: float
     #: The range of planned copies that have not started, and whether more wait for the next batch.

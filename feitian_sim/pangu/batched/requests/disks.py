@@ -160,6 +160,7 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
     lead_ns = access.sync_ns
     if access.commit_ns and access.since_ns > disk.committed_ns:
         disk.committed_ns = now_ns
+        disk.commit_ns += int(access.commit_ns * disk.slowdown)
         lead_ns += access.commit_ns
     is_shared = has_bulk(traffic, access.link)
     if access.needs_positioning:

@@ -367,6 +367,8 @@ class Disk(Record):
     committed_ns: int
     #: The virtual time of fair queueing.
     virtual_ns: int
+    #: In this window: the part of ``work_ns`` that went to the seeks of commits.
+    commit_ns: int
     #: In this window: the time that the queue has worked, its small accesses, and those that start a bulk transfer.
     work_ns: int
     accesses: int

@@ -1,4 +1,4 @@
-"""Divides the disks' time in a window among seeks, transfers and syncs, for the limit of a load.
+"""Divides the disks' time in a window among seeks, transfers, syncs and commits, for the limit of a load.
 
 The request loop counts only the time and the accesses of each disk, and the bytes of all. So every disk is taken to have
 the same mix of accesses.
@@ -64,7 +64,10 @@ class DiskCosts:
             sync_ns = 0 if config.nonvolatile_cache else syncs * config.sync_latency
             serial_ns = small_read_bytes * read_byte_ns + small_written_bytes * write_byte_ns + sync_ns
             work_ns = disks["work_ns"][rows]
-            seek_ns = max(0.0, int(work_ns.sum()) - share * serial_ns)
+            commit_ns = int(disks["commit_ns"][rows].sum())
+            if commit_ns:
+                self._sim.costs_ns["disk.commit", ""] += weight * commit_ns
+            seek_ns = max(0.0, int(work_ns.sum()) - commit_ns - share * serial_ns)
             parallel_seek_ns = 0.0
             if not config.half_duplex:
                 seek_ns = share * (accesses - syncs) * config.seek / config.max_queue_gain

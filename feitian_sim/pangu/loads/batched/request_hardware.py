@@ -273,7 +273,7 @@ class RequestHardware:
         review_legs(self._cell.table.arrays, self.traffic)
 
     def _rescale_work(self) -> None:
-        """Apply the new speeds to the accesses and messages in service, and correct the busy times that they were charged."""
+        """Apply the new speeds to the accesses and messages in service, and correct their busy times."""
         capacity = np.where(self._capacity > 0, self._capacity, self._working_capacity)
         ratios = np.divide(self._working_capacity, capacity, out=np.ones(len(capacity)), where=self._working_capacity > 0)
         self._working_capacity = capacity
@@ -394,7 +394,7 @@ class RequestHardware:
         self._meter_messages(weight * requests)
         traffic.links["seek_bytes"][used] = 0
         traffic.links["carried_bytes"][used] = 0
-        disks["work_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
+        disks["work_ns"] = disks["commit_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
 
     def _meter_messages(self, requests: float) -> None:
         """Meter one round trip between two racks for each request, which is the least that it waits for."""
