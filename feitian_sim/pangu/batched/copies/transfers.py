@@ -394,6 +394,14 @@ def _estimate_sync_wait_ns(copies: Copies, copy: Copy) -> int:
     return compute_duration_ns((turns - min(1.0, turns) / 2) * turn_bytes * link.members, link.capacity)
 
 
+@inlined
+def _add_sync_wait(copies: Copies, copy: Copy) -> None:
+    """Add the wait of a copy's sync when its write starts. A rebuild that still reads has not met its target's queue."""
+    has_wait = copies.settings.is_in_order and copy.phase != READING
+    copy.sync_wait_ns = _estimate_sync_wait_ns(copies, copy) if has_wait else 0
+    _add_wait(copy, float(copy.sync_wait_ns))
+
+
 def _add_backfill_calls(table: Table, copies: Copies, copy: Copy) -> None:
     """Add the waits of the master's call to the target, and of the target's to the primary. The step has no legs yet."""
     target = int(table.server_of[copy.target_disk])
@@ -531,8 +539,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
         copy.decode_ns = int(unwritten_rounds * read_bytes * 8e9 / copies.settings.coding_bps)
         copy.write_ns = _compute_write_ns(copies, copy, unwritten_rounds)
     _set_dispatch_costs(copies, copy)
-    copy.sync_wait_ns = _estimate_sync_wait_ns(copies, copy) if copies.settings.is_in_order else 0
-    _add_wait(copy, float(copy.sync_wait_ns))
+    _add_sync_wait(copies, copy)
     if copy.step >= 0 and copy.has_network_legs:
         _add_backfill_calls(table, copies, copy)
     for piece in range(group_width(table)):
@@ -565,6 +572,7 @@ def start_write(table: Table, copies: Copies, copy: Copy) -> None:
     copy.rounds = 1.0
     read_wait_ns = copy.shared_ns - copy.alone_ns
     write_wait_ns = 0
+    _add_sync_wait(copies, copy)
     for kind in range(WRITE, HEAD + 1):
         link = int(copies.disk_links[copy.target_disk, kind])
         if link != NO_LINK:
