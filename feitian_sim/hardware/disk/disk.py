@@ -159,6 +159,7 @@ class Disk:
             faster = read if read >= write else write
             shared = (add(f"{name}/head", faster, HEAD_LINK),)
             rates[shared[0]] = faster
+            network.links.heads.add(shared[0])
             if config.stream_seek_ns:
                 network.links.stream_seek_ns[shared[0]] = config.stream_seek_ns
                 if read != write:

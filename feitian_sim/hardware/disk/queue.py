@@ -345,8 +345,7 @@ class DiskQueue(ServiceQueue):
             arrival_ns = shared.first_piece_ns if bulk_ns is None else bulk_ns
             wait_ns += shared.wait_ns(arrival_ns, now_ns + wait_ns, work_ns, resume_ns, weight, shared.end_ns())
             work_ns += shared.resumed_ns
-        if not config.half_duplex:
-            self._network.links.last_requests[link] = now_ns + wait_ns, now_ns + wait_ns + work_ns, weight
+        self._network.links.last_requests[link] = now_ns + wait_ns, now_ns + wait_ns + work_ns, weight
         self._access = access
         self._seek_ns = seek_ns
         self._mean_slowdown = slowdown

@@ -623,11 +623,16 @@ class FlowEngine:
             self._timer = self.sim.timer(earliest_ns - self.sim.now, self._end_due)
 
     def _charge_requests(self) -> None:
-        """Make the flows that have just started share their SSDs with the small requests in service."""
+        """Make the flows that have just started share their disks with the small requests in service.
+
+        On a hard disk, only seeks need this: transfers have passed its queue.
+        """
         requests = self._links.last_requests
+        heads = self._links.heads
         for slot in self._started:
-            for link in self._flows[slot].path:
-                if link in requests and link in self.shared:
+            flow = self._flows[slot]
+            for link in flow.path:
+                if link in requests and link in self.shared and (flow.is_seeking or link not in heads):
                     start_ns, end_ns, weight = requests.pop(link)
                     self.shared[link].charge_rest(max(start_ns, self.sim.now), end_ns, weight)
 

@@ -37,7 +37,9 @@ class Links:
         self.piece_bytes: list[int] = []
         #: The links between switches that can be a bottleneck. The others are as fast as all NICs behind them together.
         self.contended: dict[int, None] = {}
-        #: By link of an SSD, whose bulk transfers do not pass its queue: the start, end and weight of its last request.
+        #: The heads of hard disks.
+        self.heads: set[int] = set()
+        #: By link of a disk, for the flows that do not pass its queue: the start, end and weight of its last request.
         self.last_requests: dict[int, tuple[int, int, float]] = {}
         #: Called with a link whose state or nominal capacity has been set.
         self.on_change: list[Callable[[int], object]] = []
