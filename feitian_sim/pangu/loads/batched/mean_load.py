@@ -26,7 +26,8 @@ _MEMORY = 200
 #: The expected load, or the load before a change, counts as this many requests. The pace follows as many.
 _PRIOR = 20
 #: The rows of a window's work, by link: the busy time; the part of it in a disk's queue; all accesses; the small ones.
-BUSY_NS, QUEUE_NS, ACCESSES, SMALL_ACCESSES = WORK_ROWS = range(4)
+#: The last is the part of the queue's time on a solid-state disk that is for the other direction than the link's.
+BUSY_NS, QUEUE_NS, ACCESSES, SMALL_ACCESSES, OPPOSITE_NS = WORK_ROWS = range(5)
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,13 +167,16 @@ class MeanLoad:
             sender_weights = np.bincount(senders, minlength=view.count) * (int(disks.sum()) / max(1, len(senders)))
         work = np.zeros_like(self._work)
         on_disks = np.zeros((len(WORK_ROWS), len(self.heads)))
+        write_queue_ns = np.zeros(len(self.heads))
         bytes_per_s = np.zeros(len(capacity))
         for demand in active:
             rate = demand.rate / max(1, int(disks.sum()))
             seeks_ns = demand.accesses * self._seek_ns
             transfer_ns = demand.size_bytes * self._byte_ns
             on_disks[BUSY_NS] += rate * (seeks_ns + transfer_ns)
-            on_disks[QUEUE_NS] += rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
+            queue_ns = rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
+            on_disks[QUEUE_NS] += queue_ns
+            write_queue_ns += queue_ns * (demand.received_bytes > 0)
             on_disks[ACCESSES] += rate * demand.accesses
             on_disks[SMALL_ACCESSES] += rate * demand.small
             for direction, size_bytes in ((UP, demand.sent_bytes), (DOWN, demand.received_bytes)):
@@ -184,6 +188,9 @@ class MeanLoad:
         np.divide(bytes_per_s, capacity, out=work[BUSY_NS], where=capacity > 0)
         for links in (self.heads, self._writes):
             work[:, links] = on_disks * disk_weights / SECOND
+        ssd_weights = disk_weights * (self.heads != self._writes) / SECOND
+        work[OPPOSITE_NS, self.heads] = write_queue_ns * ssd_weights
+        work[OPPOSITE_NS, self._writes] = (on_disks[QUEUE_NS] - write_queue_ns) * ssd_weights
         return work
 
     def note_change(self) -> None:
@@ -254,6 +261,12 @@ class MeanLoad:
         work = self._estimate(slice(None))
         if not self._network.sharing:
             work[:, self._is_disk] = 0.0
+        # On a solid-state disk, a small request stalls only the transfers of its own direction.
+        opposite_ratios = np.divide(
+            work[OPPOSITE_NS], work[QUEUE_NS], out=np.zeros(len(clients)), where=work[QUEUE_NS] > 0
+        )
+        work[BUSY_NS] -= work[OPPOSITE_NS]
+        work[[QUEUE_NS, ACCESSES, SMALL_ACCESSES]] *= np.maximum(1.0 - opposite_ratios, 0.0)
         busy = work[BUSY_NS]
         # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
         returns = self._return_pieces * self._measure_bulk_ratios()

@@ -12,11 +12,18 @@ extends: ceph
 pangu:
   # These drives do not seek.
   commit_seeks: 0
-  # osd_recovery_sleep_ssd.
-  repair: {dispatch_cost: 0s}
+  repair:
+    # osd_recovery_sleep_ssd.
+    dispatch_cost: 0s
+    # Offsets the class of repairs, so that a copy shares a link equally with a client's
+    # TCP connection.
+    weight: 4
   # Fitted to writes of 4 KiB: 360 us on the three replicas together. Of these, five
   # messages take 225 us: three requests, and two replies to the primary.
   block_file: {write_cpu: 45us}
+# These drives serve many requests at once, so a read does not wait for whole objects.
+# The values are Pangu's defaults.
+cluster: {sharing: {classes: true, disk_quantum: 1280KiB}}
 kuafu:
   # ms_async_op_threads of each OSD.
   threads_per_disk: 3
