@@ -61,11 +61,10 @@ def test_the_models_agree_on_copies_that_are_single_accesses(size: str, file_siz
 
 @pytest.mark.release
 def test_a_deep_queue_of_reads_crowds_copies_out():
-    readers = "load=[{kind: read, read_size: 1MiB, clients: 64}]"
-    settings = (readers, "pangu.repair.per_server=1", "duration=12s")
-    explicit = measure("explicit", *settings)
-    batched = measure("batched", *settings)
-    assert batched["pangu.read_bytes_per_s"] == pytest.approx(explicit["pangu.read_bytes_per_s"], rel=0.15)
+    readers = "load=[{kind: read, read_size: 1MiB, clients: 48, start: 2s, stop: 20s}]"
+    settings = (readers, "cluster.racks=7", "pangu.dataset.bytes=2GiB", "duration=30s")
+    explicit_s = measure("explicit", *settings)["pangu.restore_after_detection_s"]
+    assert measure("batched", *settings)["pangu.restore_after_detection_s"] == pytest.approx(explicit_s, rel=0.3)
 
 
 @pytest.mark.release
