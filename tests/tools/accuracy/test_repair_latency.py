@@ -8,7 +8,7 @@ from ruamel.yaml import YAML
 from tests.tools.accuracy import differential
 from tests.tools.accuracy.campaign import evaluate
 from tests.tools.accuracy.repair_latency import DISK_QUANTA, draw_repair_with_classes, draw_repair_without_classes
-from tests.tools.accuracy.trial import Trial
+from tests.tools.accuracy.trial import IN_REPAIR, Trial
 
 REPAIR = """
 name: repair
@@ -21,6 +21,22 @@ cluster:
 pangu: {dataset: {bytes: 2GiB}, repair: {per_server: 4, rate: 150MB/s}}
 load: [{kind: read, name: small, read_size: 64KiB, start: 4s, limit: 300, arrival: {kind: poisson, rate: 30/s}}]
 faults: [{kind: disk-fail, at: 3s, target: {disk: r4/m0/d0}}]
+"""
+REBUILD = """
+name: rebuild
+seed: 553
+duration: 100s
+cluster:
+  racks: 8
+  machines_per_rack: 1
+  machine: {disks: 1, disk: hdd-80gb-5400rpm}
+  sharing: {classes: false, disk_quantum: 16MiB}
+pangu:
+  redundancy: rs-3-2
+  chunk_size: 8MiB
+  dataset: {bytes: 4800MiB, file_size: 24MiB}
+  repair: {per_server: 1, rate: 50MB/s, dispatch_cost: 100ms}
+faults: [{kind: disk-fail, at: 5s, target: {disk: r7/m0/d0}}]
 """
 
 
@@ -48,3 +64,11 @@ def test_a_batched_model_that_lets_reads_overtake_copies_is_found(monkeypatch):
     monkeypatch.setattr(differential, "BATCHED", (*differential.BATCHED, "cluster.sharing.classes=true"))
     findings = evaluate(Trial(YAML(typ="safe").load(REPAIR)), ["latency-in-repair"])
     assert any("in repair of reads of load small differs" in cause for cause in findings)
+
+
+@pytest.mark.slow
+def test_a_rebuild_does_not_wait_for_its_sync_behind_the_reads_that_it_starts_with():
+    trial = Trial(YAML(typ="safe").load(REBUILD))
+    runs = [trial.run(model) for model in (differential.EXPLICIT, differential.BATCHED)]
+    explicit_s, batched_s = (run.metrics["pangu.restore_after_detection_s"] for run in runs)
+    assert batched_s == pytest.approx(explicit_s, rel=IN_REPAIR["repair time"])
