@@ -320,8 +320,8 @@ class CostConfig(StrictModel):
     moved_tb_usd: float = Field(
         default=0,
         ge=0,
-        description="Cost of moving a terabyte (US dollars); default 0. Source: within an own network it is already "
-        "paid for; state it where it is not.",
+        description="Cost of moving a terabyte in a migration of `feitian plan` (US dollars); default 0. Source: within "
+        "an own network it is already paid for; state it where it is not.",
     )
 
 

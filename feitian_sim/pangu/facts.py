@@ -221,24 +221,17 @@ class MasterReady(Fact):
 
 @fact("pangu.layout_surveyed", canonical=False)
 class LayoutSurveyed(Fact):
-    """Results of the survey of the dataset's layout, as fractions (0 to 1) and chunk counts."""
+    """Results of the survey of the dataset's layout, as fractions (0 to 1) and counts."""
 
-    chunks: int
     used_sd: float
-    used_mean: float
     used_max: float
     disk_max: float
     copysets: int
     scatter_width: float
-    min_scatter_width: int
     rack_loss: float
-    rack_chunks: float
     two_rack_loss: float
-    two_rack_chunks: float
     spare_racks: int
     grown: float
-    moved_tb_usd: float
-    zone_loss: float
 
 
 @fact("pangu.burst_surveyed", canonical=False)

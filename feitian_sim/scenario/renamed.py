@@ -191,8 +191,10 @@ REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
         "durability.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",
         "pangu.kwh_per_tb_year": "divide hardware.energy_kwh, scaled to a year, by design.usable_bytes",
         "pangu.max_fill_ratio": "use design.usable_bytes, or pangu.layout_max_disk_ratio for the fullest disk",
+        "pangu.moved_usd": "price pangu.repaired_bytes and pangu.moved_bytes; design.usd_per_tb_year leaves out traffic",
         "pangu.usable_at_limit_bytes": "use design.usable_bytes, which also leaves room to rebuild",
         "pangu.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",
+        "pangu.zone_loss_ratio": "use design.tolerated_zones_count",
     }
 )
 

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, ratio
-from feitian_sim.pangu.facts import ServerDead
-from feitian_sim.pangu.move_facts import ServerDrained
+from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
 
 _NEEDS = ("pangu.survey", "pangu.dataset")
 _LAYOUT, _BURST = "pangu.layout_surveyed", "pangu.burst_surveyed"
@@ -23,16 +21,6 @@ def _first(kind: str, column: str, tables: Tables) -> float | None:
 
 def _chunks_per_incident(tables: Tables) -> Measured:
     return ratio(_first(_BURST, "expected_chunks", tables) or 0.0, _first(_BURST, "any_loss", tables) or 0.0)
-
-
-def _moved_usd(tables: Tables) -> Measured:
-    price = _first(_LAYOUT, "moved_tb_usd", tables)
-    if price is None:
-        return None
-    kinds = ("pangu.repair", "pangu.move")
-    usd = price * sum(tables.total(kind, "size_bytes") for kind in kinds) / 1e12
-    is_unfinished = tables.count("run.unfinished", ends_as=(*kinds, ServerDead.kind, ServerDrained.kind)) > 0
-    return AtLeast(usd) if price and is_unfinished else usd
 
 
 def _fill(tables: Tables) -> Measured:
@@ -112,15 +100,6 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     _surveyed(
-        "pangu.zone_loss_ratio",
-        "ratio",
-        _COUNTED + "share of zones whose permanent loss destroys any chunk; 1 without zones." + _AT_THIS_FILL,
-        _of_layout("zone_loss"),
-        label="P(any loss), one zone",
-        category="share",
-        better="lower",
-    ),
-    _surveyed(
         "pangu.layout_sd_ratio",
         "ratio",
         _COUNTED + "standard deviation of the fill over servers." + _AT_THIS_FILL,
@@ -186,15 +165,5 @@ METRICS: tuple[Metric, ...] = (
         category="share",
         better="lower",
         headline=True,
-    ),
-    _surveyed(
-        "pangu.moved_usd",
-        "USD",
-        "Bytes of repairs and of moves (pangu.repair, pangu.move) times cluster.costs.moved_tb_usd, where pangu.survey "
-        "is set. A lower bound while a detection, repair, move or drain is unfinished.",
-        _moved_usd,
-        label="cost of repairs and moves",
-        category="total",
-        better="lower",
     ),
 )

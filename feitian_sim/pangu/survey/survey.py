@@ -66,11 +66,9 @@ class Survey:
     bursts: tuple[BurstRisk, ...]
     one_rack_lost: DomainRisk
     two_racks_lost: DomainRisk
-    one_zone_lost: DomainRisk
     rack_apart_ratio: float
     spare_racks: int
     grown: Movement
-    moved_tb_usd: float
     #: From :func:`measure_removal`. Only ``feitian place`` shows it.
     shrunk: Movement | None = None
 
@@ -80,24 +78,17 @@ class Survey:
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
         """Return the survey's results as facts to publish."""
-        mean_width, min_width, _ = self.scatter_width
+        mean_width, _, _ = self.scatter_width
         layout = LayoutSurveyed(
-            chunks=self.chunks,
             used_sd=self.servers.sd,
-            used_mean=self.servers.mean,
             used_max=self.servers.maximum,
             disk_max=self.disks.maximum,
             copysets=self.copysets,
             scatter_width=mean_width,
-            min_scatter_width=min_width,
             rack_loss=self.one_rack_lost.any_loss_ratio,
-            rack_chunks=self.one_rack_lost.expected_chunks,
             two_rack_loss=self.two_racks_lost.any_loss_ratio,
-            two_rack_chunks=self.two_racks_lost.expected_chunks,
             spare_racks=self.spare_racks,
             grown=self.grown.moved_ratio,
-            moved_tb_usd=self.moved_tb_usd,
-            zone_loss=self.one_zone_lost.any_loss_ratio,
         )
         return [layout, *(_burst_fact(risk) for risk in self.bursts)]
 
@@ -131,7 +122,7 @@ def survey(
     if layout.weight > 1:
         cuts = estimate_cuts(layout, max((layout.replicas, *bursts)), sim.stream("pangu.survey", "cuts"))
     is_present = np.isin(disks.server, layout.servers)
-    one_rack_lost, two_racks_lost = _count_domain_losses(layout, layout.view.rack)
+    one_rack_lost, two_racks_lost = _count_rack_losses(layout)
     rule, per_rack = policy.rule, int(np.bincount(layout.view.rack[layout.servers]).max())
     rack_limit = 1 if rule is None else min(rule.rack or layout.replicas, rule.machine * per_rack)
     return Survey(
@@ -147,18 +138,17 @@ def survey(
         bursts=tuple(_burst_risk(layout, size, cuts, sim.stream("pangu.survey", str(size))) for size in bursts),
         one_rack_lost=one_rack_lost,
         two_racks_lost=two_racks_lost,
-        one_zone_lost=_count_domain_losses(layout, layout.view.zone)[0],
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
         spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
         grown=_grown(layout, disk_bytes, policy, requested, cluster, config),
-        moved_tb_usd=cluster.costs.moved_tb_usd,
     )
 
 
-def _count_domain_losses(layout: Layout, domain: npt.NDArray[np.integer]) -> tuple[DomainRisk, DomainRisk]:
-    """Return what the loss of one and of two domains with disks destroys, given the ``domain`` of each server."""
-    names = np.unique(domain[layout.servers])
-    return domain_losses(layout.rows, layout.scheme, np.searchsorted(names, domain), len(names), layout.weight)[1:]
+def _count_rack_losses(layout: Layout) -> tuple[DomainRisk, DomainRisk]:
+    """Return what the loss of one and of two racks with disks destroys."""
+    racks = np.unique(layout.view.rack[layout.servers])
+    rack_of_server = np.searchsorted(racks, layout.view.rack)
+    return domain_losses(layout.rows, layout.scheme, rack_of_server, len(racks), layout.weight)[1:]
 
 
 def _count_sets(layout: Layout, policy: PlacementPolicy, cuts: Sequence[Cuts]) -> int:

@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import numpy as np
 import pytest
 
 from feitian_sim.experiments.losses.figures import YEAR_S, loss_figures
-from feitian_sim.kernel.metric import AtLeast, Tables, measure
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
-from feitian_sim.pangu.survey.metrics import METRICS
 from feitian_sim.report.kinds.durability import format_cells
 from feitian_sim.scenario import load
 from tests.support.layouts import find_room
@@ -54,16 +51,3 @@ def test_no_loss_exceeds_the_dataset():
 def test_probabilities_have_one_unit(value: float, text: str):
     figures = {"p": {"value": value, "interval": [value, value], "method": "counting"}}
     assert format_cells({"name": "p", "unit": "ratio"}, [{"figures": figures, "left_out": ""}]) == [text]
-
-
-def test_the_cost_of_an_unfinished_repair_is_a_lower_bound():
-    """2 TB at 5 USD."""
-    columns = {
-        "pangu.layout_surveyed": {"time_s": np.zeros(1), "moved_tb_usd": np.array([5.0])},
-        "pangu.repair": {"time_s": np.ones(1), "size_bytes": np.array([2e12])},
-        "run.unfinished": {"time_s": np.ones(1), "ends_as": np.array(["pangu.repair"])},
-    }
-    chosen = [metric for metric in METRICS if metric.id == "pangu.moved_usd"]
-    (usd,) = measure(chosen, Tables(lambda kind: columns.get(kind, {}), duration_s=1.0)).values()
-    assert isinstance(usd, AtLeast)
-    assert usd == 10

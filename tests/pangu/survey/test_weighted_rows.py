@@ -80,7 +80,7 @@ def test_weighted_rows_give_the_survey_of_every_chunk(
         "scatter width": (lambda survey: survey.scatter_width[0], 0.05),
         "bursts": (lambda survey: [risk.any_loss_ratio for risk in survey.bursts], 0.1),
         "chunks lost in bursts": (lambda survey: [risk.expected_chunks for risk in survey.bursts], 0.1),
-        "one lost": (lambda survey: [survey.one_rack_lost.any_loss_ratio, survey.one_zone_lost.any_loss_ratio], 0.1),
+        "one lost": (lambda survey: survey.one_rack_lost.any_loss_ratio, 0.1),
         "two lost": (lambda survey: survey.two_racks_lost.any_loss_ratio, 0.1),
         "chunks in two racks": (lambda survey: survey.two_racks_lost.expected_chunks, 0.1),
     }
