@@ -68,6 +68,14 @@ def test_a_deep_queue_of_reads_crowds_copies_out():
 
 
 @pytest.mark.release
+def test_a_copy_that_starts_in_a_burst_of_large_reads_does_not_stall_for_good():
+    """A finding of ``make accuracy``. The explicit model takes 360 s."""
+    path = Path(__file__).parents[1] / "data" / "copies-start-in-a-burst.yaml"
+    metrics = build(load(path)).run().metrics
+    assert metrics["pangu.time_at_risk_s"] == pytest.approx(360, rel=0.2)
+
+
+@pytest.mark.release
 def test_the_preset_ceph_reproduces_the_real_cost_of_a_higher_throttle(model: str):
     """This is a calibration and no prediction: ``cluster.sharing`` of the preset was chosen after the measurement."""
     path = Path(__file__).parents[1] / "data" / "testbed" / "ceph-reads-behind-backfills.yaml"

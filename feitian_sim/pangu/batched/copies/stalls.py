@@ -227,6 +227,7 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
             unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, _get_leg(copies, copy, position)))
     copy.stalled_ratio = 0.0
     copy.owed_ratio = 1.0
+    disks_ns = 0.0
     for position in range(copy.leg_count):
         leg = _get_leg(copies, copy, position)
         clients = copies.clients[leg.own_link]
@@ -234,5 +235,8 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
             use = _add_use(copies, leg, unloaded_ns)
             if leg.side in (source, TARGET):
                 add_stall(copy, clients, min(MAX_SHARE, use + clients.flow_ratio))
+                disks_ns += compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
     flow_ns = _estimate_beside_flows_ns(copies, copy, source, unloaded_ns)
-    return max(1.0, flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio) / slowest_leg_ns)
+    stalled_ns = flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio)
+    # A pipeline is no slower than its stages in turn: reading the copy, sending it, and writing it.
+    return max(1.0, min(stalled_ns, disks_ns + flow_ns) / slowest_leg_ns)
