@@ -2,17 +2,55 @@
 
 from __future__ import annotations
 
-from feitian_sim.scenario.design_rows import DESIGN_ROWS
+from collections.abc import Iterator
+
+from feitian_sim.experiments.assessment.model import Assumptions
+from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition
+from feitian_sim.report.design_rows import list_rows
+from feitian_sim.report.model import Row
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, find_row
 
 from .markup import definition, joined
 
 _INTRODUCTION = """\
 # The table of designs
 
-`feitian compare --incidents` prints this table; see [Compare placement policies](../how-to/compare-policies.md).
+`feitian compare --incidents` prints this table; see [Compare storage designs](../how-to/compare-policies.md).
 `place`, `durability`, `plan` and the importers show parts of it, with the same definitions. Each column is a design,
 and the first is today's. The rows of a column describe data that was written under its own policy.
 
+The rows are listed in the order of the screen, under the labels that it prints. A label ends with its unit, and "unit"
+below stands for a level, as in `worst rack` or `read p99 before a machine loss`. A table has only the rows that apply.
+Use a row's *name* in `expect`, `show`, `--objective` and `--metric`, or in a terminal: `feitian explain NAME`."""
+
+#: The text before the rows of each section, by the name of its first row.
+_SECTIONS = {
+    "design.tolerated_disks_count": """\
+## Survival
+
+Zones appear if there are several, and power domains if one feeds several racks. Service continues while every chunk
+can be read or decoded, the policy can place a new chunk, and Nuwa and the masters each keep a majority. A member is
+lost with the disk of its log. Three members survive one loss, so use five to serve through two.""",
+    "design.usable_bytes": """\
+## Capacity
+
+The fill limit is `pangu.survey.fill_limit`. Below the table, *What limits capacity* names the lost unit and the disk
+that reaches the limit, and says if today's data exceeds the usable capacity.""",
+    "design.yearly_loss_ratio": """\
+## Chance of a loss
+
+The chance and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each chance.
+Repairs scatter copysets, so the chance in a power outage is repeated for an aged layout. That can be lower if machines
+have one disk, since without a rebalancer a new disk stays nearly empty.""",
+    "design.disk_at_risk_s": """\
+## Repair
+
+These rows are for today's data. Repair does not stop at the fill limit, so the fullest disk may exceed it.""",
+    "design.read_p99_before_s": "## Clients\n\nThese rows need a `read` or `write` load.",
+    "design.switch_ratio": "## Switching and growth\n\nThe rows on an added rack need `--incidents growth`.",
+}
+
+_CELLS = """\
 ## Cells
 
 | Cell | Meaning |
@@ -28,20 +66,44 @@ and the first is today's. The rows of a column describe data that was written un
 | `not detected` | The lost servers are never declared dead |
 | `today` | The design from which the others switch |
 | `-` | No value; the line below the table says why |
-| `rejected` | The design is not valid on this cluster, or cannot place the data |
-
-The chance and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each chance.
-
-## Rows
-
-Use these names in `expect`, `show`, `--objective` and `--metric`. In a terminal: `feitian explain NAME`. A table has only
-the rows that apply: those of clients need a read or write load, and those of growth need `--incidents growth`."""
+| `rejected` | The design is not valid on this cluster, or cannot place the data |"""
 
 
 def render_design_table() -> str:
     """Return the page in Markdown."""
-    rows = (
-        definition(row.name, row.definition, {"Label": row.label, "Unit": row.unit, "Better": row.better or ""})
-        for row in DESIGN_ROWS.values()
+    return joined(_INTRODUCTION, *_render_rows(), _CELLS)
+
+
+def _list_screen_rows() -> list[Row]:
+    """Lay out a table that has every row and no values, so that the labels are those of the screen."""
+    names = [f"{name}[machine=ada]" if name in NAMED_ROWS else name for name in DESIGN_ROWS]
+    table = DesignTable(
+        scenario="",
+        question="",
+        assumptions=Assumptions(
+            fill_limit=1, reserved_level="unit", faults=(), has_stated_faults=False, outage_loss_ratio=0
+        ),
+        rows=tuple(RowDefinition(name=name, label=find_row(name).label, unit="") for name in names),
+        columns=(Column(label="", name="", axes={}, assessments=(), cells={}),),
     )
-    return joined(_INTRODUCTION, *rows)
+    return list_rows(table)
+
+
+def _render_rows() -> Iterator[str]:
+    heading = ""
+    for screen_row in _list_screen_rows():
+        row, *other_levels = (find_row(name) for name in screen_row.metrics)
+        # The scale of a chance depends on its values.
+        label = screen_row.cells[0].removesuffix(" in %").removesuffix(", %")
+        is_indented = label.startswith(" ")
+        if not is_indented:
+            heading = label
+        text = row.definition + (" Each further number is for the next level." if other_levels else "")
+        facts = {
+            "Below": f"`{heading}`" if is_indented else "",
+            "Name": ", ".join(f"`{name}`" for name in screen_row.metrics),
+            "Unit": row.unit,
+            "Better": row.better or "",
+        }
+        yield _SECTIONS.get(row.name, "")
+        yield definition(label.strip(), text, facts)

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import argparse
 import csv
-import re
 import shutil
 import subprocess
 import sys
@@ -29,7 +28,6 @@ from tests.tools import (
     evidence,
     examples,
     notebook_outputs,
-    placement_summary,
     readme,
     testbed_figure,
     validation_figure,
@@ -38,7 +36,6 @@ from tests.tools import (
 from tests.tools.digests import SCENARIOS, path_of
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
-PLACEMENT_PAGE = SCENARIOS.parent / "docs" / "tutorials" / "full-size-comparison.md"
 VALIDATION_TABLE = validations.TABLE
 #: The results that the README and the documentation show, and the figure of each.
 SHOWCASE = {
@@ -136,14 +133,6 @@ def _refresh_agreement() -> None:
     readme.refresh_evidence(pairs, count_agreement(row[1:] for row in predictions))
 
 
-def _refresh_placement() -> None:
-    """Redraw the figure, and rewrite the tutorial's table, from the showcase of ``pangu/placement``."""
-    folder, text = REFERENCE / "pangu" / "placement", PLACEMENT_PAGE.read_text(encoding="utf-8")
-    (REFERENCE / "placement.svg").write_bytes(image(placement_summary.draw(folder), "svg"))
-    table = placement_summary.format_table(folder)
-    PLACEMENT_PAGE.write_text(re.sub(r"(?ms)^\| Placement \|.*?^Means of [^\n]*", table, text), encoding="utf-8")
-
-
 def main(arguments: list[str] | None = None) -> int:
     """Refresh the selected parts, or all; returns the exit code."""
     known = [*SHOWCASE, "validation", "readme", "notebooks"]
@@ -162,8 +151,6 @@ def main(arguments: list[str] | None = None) -> int:
         for name, problems in zip(names, pool.map(_refresh_result, names), strict=True):
             print(f"{'FAILED' if problems else 'refreshed':<10} {name}", *problems, sep="\n           ", flush=True)
             has_failed |= bool(problems)
-        if "pangu/placement" in names:
-            _refresh_placement()
         regular = [f"validation/{name}" for name in validations.list_due()] if "validation" in parts else []
         if paths := [path for part, path in singles.items() if part in (*parts, *regular)]:
             tables = pool.map(partial(_validation_rows, options.quick), paths)

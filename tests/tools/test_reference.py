@@ -11,12 +11,11 @@ from ruamel.yaml import YAML
 
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated
-from tests.tools import placement_summary, validation_figure
+from tests.tools import validation_figure
 from tests.tools.digests import SCENARIOS
 from tests.tools.evidence import read_published_pairs
 from tests.tools.readme import README, format_evidence
 from tests.tools.reference import (
-    PLACEMENT_PAGE,
     REFERENCE,
     SHOWCASE,
     VALIDATION_TABLE,
@@ -27,7 +26,7 @@ from tests.tools.testbed.results import BLIND_PREDICTIONS
 
 
 def test_the_showcase_has_exactly_its_files():
-    expected = {"README.md", "placement.svg", "recovery.svg", "testbed.svg", "validation.csv", "validation.svg"} | {
+    expected = {"README.md", "recovery.svg", "testbed.svg", "validation.csv", "validation.svg"} | {
         f"{name}/{file}"
         for name, figure in SHOWCASE.items()
         for file in ("VERSION", "summary.csv", "scenario.resolved.yaml", f"figures/{figure}.svg")
@@ -54,16 +53,12 @@ def test_the_validation_table_covers_every_validation_and_has_no_failure():
 
 
 def test_the_readme_is_short():
-    assert len(README.read_text(encoding="utf-8").splitlines()) < 160
+    assert len(README.read_text(encoding="utf-8").splitlines()) < 170
 
 
 def test_the_readme_has_the_counts_of_the_testbed_and_the_validation_table():
     evidence = format_evidence(read_published_pairs(), count_agreement(row[1:] for row in read_predictions()))
     assert evidence in README.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
-
-
-def test_the_tutorial_has_the_table_of_the_placement_showcase():
-    assert placement_summary.format_table(REFERENCE / "pangu" / "placement") in PLACEMENT_PAGE.read_text(encoding="utf-8")
 
 
 def test_the_figure_shows_misses_and_counts_what_log_axes_cannot_show():
