@@ -24,7 +24,7 @@ include_patterns = ["*.md", "docs/*.md", "docs/**/*.md", "notebooks/*.ipynb", "r
 # Folders that are not searched at all; the hidden ones include virtual environments.
 exclude_patterns = [".*", "**/.*", "docs/_build", "feitian_sim", "tests", "results/[!r]*"]
 
-# The notebooks are committed with their outputs, and the slow tier of the tests executes them.
+# The notebooks are committed with their outputs, and the release tier of the tests executes them.
 nb_execution_mode = "off"
 myst_heading_anchors = 4
 smartquotes = False

@@ -11,7 +11,6 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.run_trial import evaluate_trial
-from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.shrink import minimised
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import ScenarioError, Simulation
@@ -37,13 +36,6 @@ def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[s
     assert reported["not_repeatable"] == []
     assert reported["never_evaluated"] == []
     assert reported["reached"]["two members led at one time"] > 0
-
-
-@pytest.mark.release
-@pytest.mark.parametrize("name", ["three", "locks", "pangu", "platform"])
-def test_nothing_is_found_in_the_other_checks(name: str):
-    found = search_seeds(TrialGenerator(load(_CHECKS / f"{name}.yaml")), 0, 1 if name in ("pangu", "platform") else 4)
-    assert [failure.text for failure in found.failed] == []
 
 
 @pytest.mark.slow

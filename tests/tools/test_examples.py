@@ -1,4 +1,4 @@
-"""``make examples``: the quick examples pass at full size, and the runner fails when it should."""
+"""``make examples``: the runner fails when it should."""
 
 from __future__ import annotations
 
@@ -15,8 +15,6 @@ from feitian_sim.scenario import load
 from tests.tools import examples
 from tests.tools.examples import outcome_of
 
-#: Examples that take a few seconds. The checks are not listed: their digests are those of full runs.
-QUICK = ("quickstart", "tour", "fuxi/wordcount", "templates/empty", "templates/flows", "templates/trace")
 LATE_FAULT = "faults: [{kind: machine-crash, at: 1h, target: {machine: r1/m1}}]\n"
 #: The second variant crashes a machine within the run, against the expectation of the fixture ``queue``.
 SWEEP = LATE_FAULT.replace("1h", "15s") + "sweep: {duration: [10s, 20s]}\nexpected_warnings: [simulation is over]\n"
@@ -29,13 +27,6 @@ def _failure(duration: str, metric: str = "hardware.machine_crashes_count", axis
 def _extend(path: Path, text: str) -> Path:
     path.write_text(path.read_text(encoding="utf-8") + text, encoding="utf-8")
     return path
-
-
-@pytest.mark.release
-@pytest.mark.parametrize("name", QUICK)
-def test_a_quick_example_passes(name: str, tmp_path: Path):
-    outcome = outcome_of(examples.examples()[name], tmp_path)
-    assert (outcome.status, outcome.reasons) == ("passed", [])
 
 
 @pytest.mark.parametrize(

@@ -25,7 +25,7 @@ from tests.support.pangu.copy_scenarios import DRAIN, REPLACEMENT
 from tests.support.timing import HANG_TIMEOUT_S
 from tests.tools.accuracy import agreement, campaign, metamorphic, samples
 from tests.tools.accuracy.bounds import find_overload
-from tests.tools.accuracy.campaign import ORACLES, evaluate
+from tests.tools.accuracy.campaign import evaluate
 from tests.tools.accuracy.scenarios import SERVICES, draw
 from tests.tools.accuracy.trial import Trial, evaluate_pairs
 from tests.tools.campaign import locate_log
@@ -45,14 +45,6 @@ load: [{kind: read, class: online, read_size: 128KiB, clients: 4, start: 1s}]
 
 def trial_of(text: str) -> Trial:
     return Trial(YAML(typ="safe").load(text))
-
-
-@pytest.mark.release
-# The cheapest of each family among the first 24. The release check runs all of these.
-@pytest.mark.parametrize("number", [3, 5, 6, 9, 11, 12, 19, 20, 22])
-def test_a_fixed_scenario_has_no_findings(number):
-    skipped = ("cost", "disturbance", "healthy-start", "recovery")
-    assert evaluate(Trial(draw(1, number)), [oracle for oracle in ORACLES if oracle not in skipped]) == {}
 
 
 @pytest.mark.slow
