@@ -71,8 +71,8 @@ overrides = click.option(
 )
 vary = click.option(
     "--vary", "varied", multiple=True, metavar="KEY=A,B,...",
-    help="Variants: pangu.placement=random,copyset; --set with several values is the same. Default: the file's sweep. "
-    "Repeatable.",
+    help="Variants: pangu.placement=random,copyset; --set with several values is the same. The value today keeps "
+    "a key as it is. Default: the file's sweep. Repeatable.",
 )  # fmt: skip
 dry_run = click.option("--dry-run", is_flag=True, help="Only show what would be run, and how long it would take.")
 #: How a study is executed and printed.

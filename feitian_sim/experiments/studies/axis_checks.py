@@ -15,6 +15,13 @@ from feitian_sim.scenario.source.overrides import key_path, list_set_paths, spli
 
 #: A study reads these keys once, for all its variants.
 _STUDY_KEYS = ("expect", "show")
+#: The value of an axis that leaves its key as the scenario has it, such as the mixed disk sizes of a machine list.
+TODAY = "today"
+
+
+def keeps_key(key: str, value: str) -> bool:
+    """Return whether a value of the axis ``key`` sets nothing. A variant or a condition may have the same name."""
+    return value == TODAY and key not in SECTIONS
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +40,8 @@ def list_assignments(scenario: Scenario, key: str, values: Sequence[str]) -> lis
     """Return what the ``values`` of the axis ``key`` set. Raises ScenarioProblems for a value that cannot be parsed."""
     assignments = []
     for value in values:
+        if keeps_key(key, value):
+            continue
         if key in SECTIONS:
             origin = f"the {key} {value!r}"
             fragment = getattr(scenario, SECTIONS[key]).get(value, {})

@@ -21,7 +21,7 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
-from feitian_sim.experiments.studies.axis_checks import check_overlaps
+from feitian_sim.experiments.studies.axis_checks import check_overlaps, keeps_key
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.labels import Detail, choose_detail, describe_value, is_event_key
 from feitian_sim.kernel import ScenarioError
@@ -59,8 +59,8 @@ class Point:
 
     @property
     def overrides(self) -> tuple[str, ...]:
-        """The values in the form ``key=value``."""
-        return tuple(f"{key}={value}" for key, value in self.values)
+        """The values that set a key, in the form ``key=value``."""
+        return tuple(f"{key}={value}" for key, value in self.values if not keeps_key(key, value))
 
     @property
     def folder(self) -> str:
@@ -113,8 +113,8 @@ class Study:
     base: Loaded
     axes: Axes
     variants: Mapping[Point, Loaded]
-    #: The points that are not run, each with the reason: listed ones that give no valid scenario, and those that a
-    #: comparison has refused.
+    #: The points that are not run, each with the reason: listed ones that give no valid scenario, and designs that
+    #: cannot be assessed.
     rejected: Mapping[Point, str] = field(default_factory=dict)
     #: Whether the points were listed, rather than all combinations of the axes.
     is_listed: bool = False
