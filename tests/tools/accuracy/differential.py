@@ -79,7 +79,8 @@ def _batched(scenario: Scenario) -> tuple[Settings, Settings] | None:
 
 
 def _batched_in_repair(scenario: Scenario) -> tuple[Settings, Settings] | None:
-    is_selected = scenario.name == WITH_CLASSES or not scenario.cluster.sharing.classes
+    sharing = scenario.cluster.sharing
+    is_selected = scenario.name == WITH_CLASSES or (sharing is not None and not sharing.classes)
     return _batched(scenario) if is_selected and scenario.load and scenario.faults else None
 
 
