@@ -101,6 +101,7 @@ def _separate_paths(paths: tuple[Path, ...], incidents: tuple[str, ...]) -> tupl
 
 def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, given: dict[str, Any]) -> None:
     from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
+    from feitian_sim.experiments.compare.document import build_document
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.results.summary import definitions_of
     from feitian_sim.kernel.diagnostic import Severity, sort_diagnostics
@@ -117,7 +118,7 @@ def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: s
             prefix = "" if diagnostic.severity is Severity.NOTE else f"with {label}: "
             diagnostics.append(replace(diagnostic, message=prefix + diagnostic.message))
         run_folders += results.run_folders
-    document = comparison.document(definitions_of(tuple(library())), only_goals=not given["as_json"])
+    document = build_document(comparison, definitions_of(tuple(library())), only_goals=not given["as_json"])
     if given["as_json"]:
         for diagnostic in sort_diagnostics(diagnostics):
             print_message(f"{diagnostic.severity}: {diagnostic}")

@@ -118,10 +118,6 @@ class Compared(Variants):
 
     @cached_property
     def _points_by_label(self) -> dict[str, Point]:
-        labels = self.document["variants"]
-        # Earlier versions labelled some values differently.
-        if len(labels) == len(self.points):
-            return dict(zip(labels, self.points, strict=True))
         return {point.label: point for point in self.points}
 
     def style_of(self, label: str) -> SeriesStyle:

@@ -5,21 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from feitian_sim.experiments.assessment.model import Missing, RepairOutcome, Risk, Room, UnitLoss
-from feitian_sim.experiments.assessment.rows import describe_stall
+from feitian_sim.experiments.assessment.rows import describe_consequence
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row
 from feitian_sim.kernel.phrases import capitalize, format_list, join_words
 from feitian_sim.report.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
 from feitian_sim.report.model import Priority, Row, Section, Table
-
-#: What happens after a loss, for the outcomes that need no further words.
-_CONSEQUENCES = {
-    RepairOutcome.NO_ROOM: "the repair stops because disks are full",
-    RepairOutcome.UNDETECTED: "the loss is not detected, so no repair starts",
-    RepairOutcome.UNFINISHED: "the repair does not end within the simulated time",
-    RepairOutcome.MISPLACED: "the repair ends only by breaking the placement rule",
-}
 
 
 def describe_designs(table: DesignTable) -> list[Section]:
@@ -42,9 +34,9 @@ def describe_dangers(table: DesignTable) -> list[str]:
     names: dict[tuple[RepairOutcome, str, str], dict[str, None]] = {}
     for column in table.columns:
         for incident, outcome in _find_worst_outcomes(column).items():
-            consequence = _CONSEQUENCES.get(outcome, "")
-            if outcome is RepairOutcome.NO_PLACE:
-                consequence = f"the repair stops because {describe_stall(_list_losses(column, incident))}"
+            consequence = ""
+            if outcome is not RepairOutcome.LOST:
+                consequence = describe_consequence(outcome, _list_losses(column, incident))
             names.setdefault((outcome, consequence, incident), {})[column.name] = None
     # Incidents that affect the same designs in the same way share a sentence.
     incidents: dict[tuple[str, tuple[str, ...]], list[str]] = {}
@@ -70,9 +62,7 @@ def _find_worst_outcomes(column: Column) -> dict[str, RepairOutcome]:
         for incident, losses in ({} if isinstance(assessment.incidents, Missing) else assessment.incidents).items():
             outcomes.setdefault(incident, set()).update(loss.outcome for loss in losses)
     return {
-        incident: min(seen, key=list(RepairOutcome).index)
-        for incident, seen in outcomes.items()
-        if seen - {RepairOutcome.REPAIRED}
+        incident: RepairOutcome.find_worst(seen) for incident, seen in outcomes.items() if seen - {RepairOutcome.REPAIRED}
     }
 
 

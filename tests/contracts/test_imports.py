@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from graphlib import TopologicalSorter
 
 import grimp
 import pytest
@@ -33,6 +34,15 @@ def test_only_the_tables_import_a_tenant_service(imports: list[tuple[str, str]])
         if imported.startswith("services.") and not importer.startswith(("services.", "testing."))
     }
     assert importers - SERVICE_TABLES == SERVICE_EXCEPTIONS
+
+
+def test_experiments_has_no_cycle_of_imports(imports: list[tuple[str, str]]) -> None:
+    modules: TopologicalSorter[str] = TopologicalSorter()
+    for importer, imported in imports:
+        if importer.startswith("experiments"):
+            modules.add(importer, imported)
+    # Raises CycleError with the modules of a cycle.
+    modules.prepare()
 
 
 def test_invariants_share_no_code_with_what_they_check(imports: list[tuple[str, str]]) -> None:

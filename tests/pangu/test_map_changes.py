@@ -6,7 +6,8 @@ from random import Random
 
 import pytest
 
-from feitian_sim.experiments.planning.formulas import AT_RISK, Formulas
+from feitian_sim.experiments.planning.formulas import Formulas
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu import map_changes
 from feitian_sim.pangu.config import RepairConfig

@@ -5,6 +5,7 @@ A level is one of ``disk``, ``machine``, ``rack``, ``power_domain`` and ``zone``
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -37,6 +38,22 @@ class RepairOutcome(StrEnum):
     UNFINISHED = "not yet"
     MISPLACED = "rule broken"
     REPAIRED = "yes"
+
+    @classmethod
+    def find_worst(cls, outcomes: Iterable[RepairOutcome]) -> RepairOutcome:
+        """Return the worst of some outcomes; ``REPAIRED`` if there are none."""
+        return min(outcomes, key=list(cls).index, default=cls.REPAIRED)
+
+
+#: What each outcome but ``REPAIRED`` means, as a clause.
+CONSEQUENCES = {
+    RepairOutcome.LOST: "data is lost for good",
+    RepairOutcome.NO_ROOM: "the repair stops because disks are full",
+    RepairOutcome.NO_PLACE: "the repair stops because the placement rule allows no other place",
+    RepairOutcome.UNDETECTED: "the loss is not detected, so no repair starts",
+    RepairOutcome.UNFINISHED: "the repair does not end within the simulated time",
+    RepairOutcome.MISPLACED: "the repair ends only by breaking the placement rule",
+}
 
 
 @dataclass(frozen=True, slots=True)

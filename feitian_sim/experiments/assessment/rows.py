@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from feitian_sim.experiments.assessment.model import (
+    CONSEQUENCES,
     NOT_REQUESTED,
     Assessment,
     Assumptions,
@@ -81,12 +82,14 @@ def define_row(name: str, metrics: MetricTable) -> RowDefinition:
     return RowDefinition(name=name, label=metrics.label(name), unit=metric.unit_of(name), definition=metric.definition)
 
 
-def describe_stall(losses: Iterable[UnitLoss]) -> str:
-    """Return why the repairs with the outcome ``NO_PLACE`` stop, and how much they leave, to follow "because"."""
-    stalled = [loss for loss in losses if loss.outcome is RepairOutcome.NO_PLACE]
-    reason = "the placement rule allows no other place"
+def describe_consequence(outcome: RepairOutcome, losses: Iterable[UnitLoss]) -> str:
+    """Return a clause on a failed outcome of some of the ``losses``; for ``NO_PLACE``, also how much is left."""
+    reason = CONSEQUENCES[outcome]
+    if outcome is not RepairOutcome.NO_PLACE:
+        return reason
+    stalled = [loss for loss in losses if loss.outcome is outcome]
     if all(loss.is_unmapped for loss in stalled):
-        reason = "CRUSH finds no disk for some groups, although the rule allows one"
+        reason = "the repair stops because CRUSH finds no disk for some groups, although the rule allows one"
     left_ratio = max(loss.curve[-1][1] / max(1.0, *(missing for _, missing in loss.curve)) for loss in stalled)
     share = f"up to {format_quantity(left_ratio, 'ratio')} of " if left_ratio < 1 else ""
     return f"{reason}: {share}the lost data waits for the replacement"
@@ -135,8 +138,8 @@ def _combine(name: str, cells: Sequence[Cell]) -> Cell:
 
 
 def _find_worst_outcome(outcomes: Iterable[RepairOutcome | None]) -> RepairOutcome | None:
-    failures = set(outcomes) - {RepairOutcome.REPAIRED}
-    return next((outcome for outcome in RepairOutcome if outcome in failures), None)
+    worst = RepairOutcome.find_worst(filter(None, outcomes))
+    return None if worst is RepairOutcome.REPAIRED else worst
 
 
 def _create_empty_cell(missing: Missing) -> Cell:

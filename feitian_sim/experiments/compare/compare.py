@@ -17,6 +17,7 @@ from pydantic import Field
 from feitian_sim.experiments.answer.goals import goal_of, value_names
 from feitian_sim.experiments.compare.clients import StoredRun
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.compare.document import build_document, write_csv
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
 from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements, measure_runs
@@ -72,7 +73,7 @@ class Compare(Sweep):
         check_metrics([*self.metrics, self.of] if self.of else self.metrics)
         resolve_objective(self.objective)
         study = super().prepare(request)
-        if len(study.points) + len(study.rejected) < 2:
+        if len(study.points) < 2:
             raise ScenarioError(
                 f"{study.base.path}: a comparison needs at least two variants: give them, as in --vary key=a,b, or "
                 "assess one storage design with --incidents"
@@ -100,11 +101,11 @@ class Compare(Sweep):
             study = study.with_runs(runs)
         comparison = replace(comparison, selected=self.metrics)
         result = write_results(study, outcomes, context.folder)
-        document = comparison.document(summaries.definitions_of(tuple(library())))
+        document = build_document(comparison, summaries.definitions_of(tuple(library())))
         if outcomes.records:
             write_overview(document, context.folder)
             summaries.write_json(context.folder / self.document_file, document)
-            comparison.write_csv(context.folder / "comparison.csv")
+            write_csv(comparison, context.folder / "comparison.csv")
         diagnostics = (
             *result.diagnostics,
             *warn_of_missing_rebalancer(study),

@@ -15,7 +15,6 @@ from feitian_sim.kernel.phrases import capitalize
 Part = Mapping[str, Any]
 
 OVERVIEW_FILE = "overview.csv"
-REFUSED = "refused"
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,10 +27,10 @@ class Group:
 
 
 def list_columns(document: Part) -> list[str]:
-    """Return the heading of each variant's column, refused ones included."""
+    """Return the heading of each variant's column."""
     if conditions := document["conditions"]:
         return list(dict.fromkeys(variant for condition in conditions for variant in condition["labels"]))
-    return [*document["variants"], *document["refused"]]
+    return list(document["variants"])
 
 
 def list_groups(document: Part) -> list[Group]:
@@ -78,8 +77,6 @@ def write_overview(document: Part, folder: Path) -> None:
 
 
 def _format_note(document: Part, metric: Part, label: str) -> str:
-    if label in document["refused"]:
-        return REFUSED
     cell = metric["variants"].get(label, {})
     notes = ["lower bound"] if cell.get("at_least") else []
     if cell.get("difference", {}).get("within_chance"):

@@ -9,19 +9,15 @@ from pathlib import Path
 from feitian_sim.experiments.compare.clients import StoredRun, measure_clients
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.runs.run_folder import run_folder
-from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis, points_of
+from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis
 from feitian_sim.experiments.sweep.sweep import Outcomes
 from feitian_sim.kernel.number_format import counted
 
 
 def add_conditions(comparison: Comparison, study: Study) -> Comparison:
-    """Return the comparison with the study's conditions and refused points."""
-    points = [*study.points, *study.rejected] if study.is_listed else points_of(study.axes)
-    comparison = replace(
-        comparison,
-        refused={point.label: reason for point, reason in study.rejected.items()},
-        names={point.label: point.name for point in points},
-    )
+    """Return the comparison with the study's conditions."""
+    points = study.points
+    comparison = replace(comparison, names={point.label: point.name for point in points})
     if not any(point.condition for point in points):
         return comparison
     if len({point.variant for point in points}) == 1:

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose, describe_misses, format_miss
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.answer.sameness import describe_sameness
+from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.dangers import describe_dangers
 from feitian_sim.kernel.metric import AtLeast, upper_bound
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.compare.comparison import Comparison
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -132,7 +129,7 @@ def _list_misses(comparison: Comparison, labels: Sequence[str]) -> list[str]:
             misses.append(f"a finished run{where}")
         for verdict in comparison.verdicts.get(label, ()):
             if not verdict.held:
-                misses.append(format_miss(verdict, comparison.goal(verdict.metric).label) + where)
+                misses.append(format_miss(verdict, where))
     return misses
 
 

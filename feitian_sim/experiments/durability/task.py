@@ -11,8 +11,8 @@ from typing import Any
 from feitian_sim.experiments.assessment.model import Missing, Risk
 from feitian_sim.experiments.assessment.risks import compute_yearly_risk
 from feitian_sim.experiments.assessment.table import dump_record, read_record
-from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict
-from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, falling, loss_figures, run_figures
+from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict, run_figures
+from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, falling, loss_figures
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kernel.diagnostic import Diagnostic, Severity, dump_diagnostics

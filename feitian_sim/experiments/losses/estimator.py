@@ -17,10 +17,10 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.bottleneck import Bottleneck
-from feitian_sim.experiments.losses.figures import LOSS_METRICS
+from feitian_sim.experiments.losses.figures import LOSS_METRICS, YEAR_S
 from feitian_sim.experiments.losses.limits import binding_limit, compute_detection_ratio
 from feitian_sim.experiments.losses.plain import plain_losses
-from feitian_sim.experiments.losses.repairs import ProbedRepair, RepairEstimator, Repairs
+from feitian_sim.experiments.losses.repairs import ProbedRepair, RepairEstimator, Repairs, measure_repairs
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.faults.cluster_names import machine_of, places
@@ -39,7 +39,7 @@ from feitian_sim.pangu.durability.config import DurabilityConfig, Method
 from feitian_sim.pangu.durability.counting import counted_losses, is_apart
 from feitian_sim.pangu.durability.cycles import biased_losses
 from feitian_sim.pangu.durability.displaced import State, displaced_losses, displaces
-from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Losses
+from feitian_sim.pangu.durability.estimates import ZERO, Degenerate, Estimate, Losses
 from feitian_sim.pangu.durability.probe_rows import refine_rows
 from feitian_sim.pangu.durability.sources import BINS, TAILED, Source
 from feitian_sim.pangu.durability.table import PieceTable
@@ -192,7 +192,7 @@ class LossEstimator:
             if self._spares.is_tight and self._spares.takes_servers(source) and not self._assumes_spares:
                 # The wait is mostly for the replacement, which after a fault at a fixed time need not arrive within the
                 # horizon.
-                usual_s = 0.0 if source.times_s else usual_s + min(source.mean_replace_s, YEAR / SECOND)
+                usual_s = 0.0 if source.times_s else usual_s + min(source.mean_replace_s, YEAR_S)
             is_short = self.horizon_ns < YEAR and math.inf > usual_s > self.horizon_s / _REPAIRS_IN_HORIZON
             if source.effect == "loss" and is_short:
                 raise ScenarioError(
@@ -685,3 +685,22 @@ def checked_horizon_ns(loaded: Loaded) -> int:
         raise ScenarioError(f"{loaded.path}: there is no data to lose: {scenario.dataset_remedy}")
     horizon: int | None = None if scenario.durability is None else scenario.durability.horizon
     return horizon or max(scenario.duration, YEAR)
+
+
+def run_figures(estimator: LossEstimator) -> dict[str, Estimate]:
+    """Return the :data:`.figures.OF_RUNS` metrics by name; only the fill if nothing was simulated."""
+    found = {}
+    if estimator.outcomes:
+        per_year = YEAR_S / estimator.horizon_s
+        repairs = estimator.estimate_rare_repairs() or measure_repairs(estimator.outcomes)
+        found["durability.repair_read_bytes"] = repairs.read_bytes * per_year
+        found["durability.cross_rack_bytes"] = repairs.cross_rack_bytes * per_year
+        if repairs.wait_s is not None:
+            found["durability.repair_after_detection_s"] = repairs.wait_s
+        if (zones := estimator.scenario.cluster.zones) is not None:
+            crossed = repairs.cross_zone_bytes * per_year
+            found["durability.cross_zone_bytes"] = crossed
+            found["durability.cross_zone_usd"] = (
+                crossed * (zones.transfer_gb_usd / 1e9) if zones.transfer_gb_usd else ZERO
+            )
+    return {**found, "durability.fill_ratio": Estimate.exact(estimator.fill_ratio)}

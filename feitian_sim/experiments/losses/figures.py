@@ -5,16 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.losses.repairs import measure_repairs
 from feitian_sim.kernel import SECOND, YEAR
 from feitian_sim.pangu.durability.config import Method
-from feitian_sim.pangu.durability.estimates import ZERO, Estimate, Losses
+from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.losses.estimator import LossEstimator
 
 YEAR_S = YEAR / SECOND
 MTTDL = "durability.mttdl_s"
@@ -88,25 +83,6 @@ def falling(amount: Estimate, function: Callable[[float], float]) -> Estimate:
     """Apply a decreasing function to an estimate and its confidence bounds, mapping zero to infinity."""
     value, low, high = (function(point) if point else math.inf for point in (amount.value, amount.high, amount.low))
     return Estimate(value, low, high, amount.effective)
-
-
-def run_figures(estimator: LossEstimator) -> dict[str, Estimate]:
-    """Return the :data:`OF_RUNS` metrics by name; only the fill if nothing was simulated."""
-    found = {}
-    if estimator.outcomes:
-        per_year = YEAR_S / estimator.horizon_s
-        repairs = estimator.estimate_rare_repairs() or measure_repairs(estimator.outcomes)
-        found["durability.repair_read_bytes"] = repairs.read_bytes * per_year
-        found["durability.cross_rack_bytes"] = repairs.cross_rack_bytes * per_year
-        if repairs.wait_s is not None:
-            found["durability.repair_after_detection_s"] = repairs.wait_s
-        if (zones := estimator.scenario.cluster.zones) is not None:
-            crossed = repairs.cross_zone_bytes * per_year
-            found["durability.cross_zone_bytes"] = crossed
-            found["durability.cross_zone_usd"] = (
-                crossed * (zones.transfer_gb_usd / 1e9) if zones.transfer_gb_usd else ZERO
-            )
-    return {**found, "durability.fill_ratio": Estimate.exact(estimator.fill_ratio)}
 
 
 def format_method(method: Method | None) -> str:

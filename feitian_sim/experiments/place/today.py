@@ -18,24 +18,16 @@ from feitian_sim.experiments.assessment.model import (
     Survival,
     UnitLoss,
 )
-from feitian_sim.experiments.assessment.rows import describe_stall, tabulate_design
+from feitian_sim.experiments.assessment.rows import describe_consequence, tabulate_design
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.phrases import capitalize
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blaming
 
 #: What ``import`` and ``place`` ask for. The incidents are the runs from which the room follows.
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)
-#: For the outcomes whose rebuild does not end properly; ``{}`` says which units it concerns.
-_FAILURES = {
-    RepairOutcome.LOST: "Data is lost while rebuilding {}",
-    RepairOutcome.NO_ROOM: "There is NO ROOM to rebuild {}",
-    RepairOutcome.NO_PLACE: "The placement rule leaves nowhere to rebuild {} until it is replaced",
-    RepairOutcome.UNDETECTED: "Nothing starts to rebuild {}",
-    RepairOutcome.UNFINISHED: "Rebuilding {} does not end within the simulated time",
-    RepairOutcome.MISPLACED: "Rebuilding {} breaks the placement rule",
-}
 
 
 def assess_file(path: Path) -> tuple[list[str], DesignTable]:
@@ -86,13 +78,11 @@ def _describe_survival(survival: Survival) -> str:
 
 def _describe_rebuild(losses: Sequence[UnitLoss], fill_limit: float) -> str:
     outcomes = {loss.outcome for loss in losses}
-    worst = next(outcome for outcome in RepairOutcome if outcome in outcomes)
+    worst = RepairOutcome.find_worst(outcomes)
     if worst is not RepairOutcome.REPAIRED:
         example = next(loss.unit for loss in losses if loss.outcome is worst)
-        units = "it" if len(outcomes) == 1 else f"some, such as {example},"
-        if worst is RepairOutcome.NO_PLACE and any(loss.rebuilt_bytes for loss in losses if loss.outcome is worst):
-            return f"Rebuilding {units} stops because {describe_stall(losses)}"
-        return _FAILURES[worst].format(units).rstrip(",")
+        consequence = describe_consequence(worst, losses)
+        return capitalize(consequence) if len(outcomes) == 1 else f"For some, such as {example}, {consequence}"
     fullest_ratio = max(loss.fullest_ratio for loss in losses)
     excess = f", above the limit of {format_quantity(fill_limit, 'ratio')}" if fullest_ratio > fill_limit else ""
     return f"Rebuilding it fills a disk up to {format_quantity(fullest_ratio, 'ratio')}{excess}"

@@ -20,6 +20,7 @@ from feitian_sim.experiments.assessment.room import describe_limit
 from feitian_sim.experiments.assessment.rows import SWITCH, find_section
 from feitian_sim.experiments.bottleneck import detection_bottleneck, load_bottleneck, repair_bottleneck
 from feitian_sim.experiments.durability.task import assessment_task
+from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.experiments.planning import purchase
 from feitian_sim.experiments.planning.designs import CAPACITY_SECTIONS, Assessed, assess_cluster
 from feitian_sim.experiments.planning.document import (
@@ -34,7 +35,7 @@ from feitian_sim.experiments.planning.document import (
     Stage,
     Verdict,
 )
-from feitian_sim.experiments.planning.formulas import AT_RISK, NINES, YEAR_S, Formulas
+from feitian_sim.experiments.planning.formulas import NINES, Formulas
 from feitian_sim.experiments.planning.migration import estimate_reencoding
 from feitian_sim.experiments.planning.outline import (
     NO_SPARE_DISK,
@@ -54,6 +55,7 @@ from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.incidents import (
+    AT_RISK,
     ENDLESS_WINDOW_S,
     MAX_DOUBLINGS,
     PROBE_S,

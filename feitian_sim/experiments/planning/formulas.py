@@ -14,13 +14,15 @@ from typing import NamedTuple
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.experiments.planning import purchase
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.faults.fault import Target
 from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.config import MachineConfig
 from feitian_sim.hardware.network.config import TreeNetwork
 from feitian_sim.hardware.sharing import DISK_PIECE_BYTES
-from feitian_sim.kernel import SECOND, YEAR
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.units import bytes_per_s
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.lint import chunk_count
@@ -32,10 +34,8 @@ from feitian_sim.scenario.lint.batched_limits import simulated_loads
 
 NINES = "durability.nines"
 YEARLY_LOSS = "design.yearly_loss_ratio"
-AT_RISK = "pangu.time_at_risk_s"
 #: Stands for every latency of requests. Its formula gives only a trend, so it has no domain.
 LATENCY = "latency"
-YEAR_S = YEAR / SECOND
 #: Utilisation is capped here, so that an overloaded cluster has a finite, very long latency.
 _MAX_BUSY = 0.99
 #: Beyond this utilisation by clients, the speed of a repair depends on the weights of ``cluster.sharing``.

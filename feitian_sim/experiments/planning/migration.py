@@ -5,8 +5,9 @@ A migration is a series of copies, as a repair is. So it has the same throttles,
 
 from __future__ import annotations
 
+from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.experiments.planning.document import Migration
-from feitian_sim.experiments.planning.formulas import YEAR_S, Formulas
+from feitian_sim.experiments.planning.formulas import Formulas
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario import Loaded
 

@@ -11,8 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from feitian_sim.experiments.planning.formulas import AT_RISK, LATENCY, NINES, Formulas
+from feitian_sim.experiments.planning.formulas import LATENCY, NINES, Formulas
 from feitian_sim.experiments.planning.requirements import RequirementCheck, Result, check_requirement
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.scenario.expectations import Expectation
 
 #: The error of a corrected formula that is still plausible, as a decimal logarithm: for the policy that was simulated,

@@ -26,7 +26,6 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.waits import Waits
 from feitian_sim.pangu.redundancy.reed_solomon import puncture
 
-Ints = npt.NDArray[np.int64]
 #: The most domains that are out together, and the most sets of domains that are simulated for each number.
 _DEEPEST, _SETS = 3, 4
 #: With more domains than a group has pieces plus this, repair finds a legal place in all states that matter.

@@ -8,13 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from feitian_sim.experiments.compare.compare import Compare
-from feitian_sim.experiments.compare.overview import (
-    REFUSED,
-    Group,
-    list_columns,
-    list_groups,
-    list_repair_outcomes,
-)
+from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel.number_format import counted, format_labelled, format_number, format_row
 from feitian_sim.report.kinds import sweep
@@ -105,12 +99,6 @@ def _list_group_rows(document: Part, group: Group) -> list[Row]:
     if outcomes := list_repair_outcomes(document, group):
         rows.append(Row(["fully repaired", *outcomes]))
     rows += [row for metric in group.metrics for row in _list_metric_rows(document, group.labels, metric)]
-    if rows:
-        heading, *cells = rows[0].cells
-        cells = [
-            REFUSED if label in document["refused"] else cell for label, cell in zip(group.labels, cells, strict=True)
-        ]
-        rows[0] = replace(rows[0], cells=[heading, *cells])
     return rows
 
 

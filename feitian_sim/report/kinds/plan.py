@@ -28,7 +28,8 @@ from feitian_sim.experiments.planning.document import (
     Variant,
     read_decision,
 )
-from feitian_sim.experiments.planning.formulas import AT_RISK, NINES
+from feitian_sim.experiments.planning.formulas import NINES
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row, format_seconds
 from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.build import check_finished

@@ -12,6 +12,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
+from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.compare.overview import write_overview
 from feitian_sim.experiments.compare.summary import summarize
 from feitian_sim.experiments.results.summary import Verdict, units_of
@@ -36,18 +37,15 @@ def compare(values: Mapping[str, Sequence[float]], labels: Sequence[str] = "ab",
     return Comparison(tuple(labels), labels[0], runs, units_of(declared()))
 
 
-def compare_under_conditions(
-    values: Mapping[str, Sequence[float]], refused: str = "", variants: str = "ab"
-) -> Comparison:
+def compare_under_conditions(values: Mapping[str, Sequence[float]], variants: str = "ab") -> Comparison:
     """``values``: by metric, each variant after the loss of a disk, and then after that of a rack."""
     conditions = tuple(
-        Condition(name, {variant: f"{variant}, {name}" for variant in variants + refused}, f"a, {name}")
+        Condition(name, {variant: f"{variant}, {name}" for variant in variants}, f"a, {name}")
         for name in ("disk", "rack")
     )
     names = {label: variant for condition in conditions for variant, label in condition.labels.items()}
-    reasons = {label: "too few racks" for label, variant in names.items() if variant == refused}
-    comparison = compare(values, [label for label in names if label not in reasons])
-    return replace(comparison, conditions=conditions, names=names, refused=reasons)
+    comparison = compare(values, list(names))
+    return replace(comparison, conditions=conditions, names=names)
 
 
 @pytest.mark.parametrize("count", [1, 5])
@@ -58,22 +56,21 @@ def test_shown_metrics_come_first_even_without_a_direction(count: int):
     assert second.endswith(": no variant has a value.")
 
 
-def test_a_failed_repair_and_a_refusal_are_stated(tmp_path: Path):
+def test_a_failed_repair_is_stated(tmp_path: Path):
     values = {
         TIME: (10, 20, AtLeast(30), 80),
         "pangu.under_replicated_chunks_count": (0, 0, 7, 0),
         "pangu.repair_limit_disk_space_ratio": (0, 0, 0.9, 0),
     }
-    document = compare_under_conditions(values, refused="c").document({})
+    document = build_document(compare_under_conditions(values), {})
     assert not document["recommended"]
     lines = [" ".join(line.split()) for line in format_screen(describe_comparison(document, [])).splitlines()]
-    assert lines[0] == "The repair runs out of disk space with a (rack)."
-    assert lines[1].startswith("The scenario was refused with c")
-    assert lines.index("Disk") < lines.index("fully repaired no room yes refused")
+    assert lines[0] == "With a (rack), the repair stops because disks are full."
+    assert lines.index("Disk") < lines.index("fully repaired no room yes")
     write_overview(document, tmp_path)
     rows = csv.DictReader((tmp_path / "overview.csv").read_text(encoding="utf-8").splitlines())
     row = next(row for row in rows if (row["section"], row["metric"]) == ("Rack", TIME))
-    assert (float(row["b"]), row["c"], row["note"]) == (80, "", "a: lower bound, not repaired (no room); c: refused")
+    assert (float(row["b"]), row["note"]) == (80, "a: lower bound, not repaired (no room)")
 
 
 @pytest.mark.slow
@@ -174,12 +171,12 @@ def test_a_sweep_of_drains_opens_with_their_time(tmp_path: Path):
 
 
 def _render(comparison: Comparison) -> str:
-    return " ".join(format_screen(describe_comparison(comparison.document({}), [])).split())
+    return " ".join(format_screen(describe_comparison(build_document(comparison, {}), [])).split())
 
 
 def test_under_conditions_the_worst_one_counts():
     comparison = compare_under_conditions({TIME: (10, 20, 80, 40)})
-    document = comparison.document({})
+    document = build_document(comparison, {})
     assert document["answer"] == ["Time at risk (rack): 80 s with a; 40 s with b."]
     assert not document["recommended"]
     assert document["metrics"][0]["variants"]["b, rack"]["difference"]["value"] == -40
@@ -187,7 +184,7 @@ def test_under_conditions_the_worst_one_counts():
     missed = Verdict(f"{TIME} < 15s", TIME, held=False, found=20, unit="s", runs_held=0, runs_failed=5, runs=5)
     summary = summarize(replace(comparison, objective=TIME, verdicts={"b, disk": [missed]}))
     assert summary.recommended == ("a",)
-    assert summary.sentences[1] == "b misses time at risk < 15s (20 s, in 5 of 5 runs) under disk."
+    assert summary.sentences[1] == f"b misses {TIME} < 15s under disk: it has 20 s, and fails in 5 of 5 runs."
 
 
 def test_lost_data_and_repairs_that_never_end_come_first():
@@ -201,9 +198,9 @@ def test_lost_data_and_repairs_that_never_end_come_first():
     }
     comparison = replace(compare_under_conditions(values), show=(TIME,))
     assert summarize(comparison).sentences[:3] == [
-        "Data is lost for good with a (rack).",
-        "The placement rule leaves the repair no server with every variant (disk).",
-        "The repair breaks the placement rule with b (rack).",
+        "With a (rack), data is lost for good.",
+        "With every variant (disk), the repair stops because the placement rule allows no other place.",
+        "With b (rack), the repair ends only by breaking the placement rule.",
     ]
     assert "fully repaired data lost rule broken time at risk, s > 90 20" in _render(comparison)
 

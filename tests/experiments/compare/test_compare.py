@@ -16,6 +16,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.compare.compare import compare_results
 from feitian_sim.experiments.compare.comparison import comparison_of
+from feitian_sim.experiments.compare.document import write_csv
 from feitian_sim.experiments.compare.paired import bootstrapped, critical_value, difference, runs_needed
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import LocalEngine
@@ -317,7 +318,7 @@ def test_how_often_something_was_lost(tmp_path: Path):
     assert found.cell("pangu.chunks_lost", "a").difference.is_within_chance
     assert found.lost("a")[:2] == (1, 10)
     assert found.lost("b")[3] == pytest.approx(-math.log(0.05) / 10)
-    found.write_csv(tmp_path / "t.csv")
+    write_csv(found, tmp_path / "t.csv")
     rows = list(csv.DictReader((tmp_path / "t.csv").read_text().splitlines()))
     assert [row["method"] for row in rows] == ["Dunnett", "", "equal", ""] or rows[0]["method"] == "t"
 

@@ -17,6 +17,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.compare.compare import resolve_objective
 from feitian_sim.experiments.compare.comparison import Comparison
+from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import evaluated, units_of
 from feitian_sim.kernel import ScenarioError
@@ -74,7 +75,7 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
 
 def read_rows(compared: Comparison, title: str = "") -> list[list[str]]:
     """Return the cells of a table of the report; by default, of the main one."""
-    sections = describe_comparison(compared.document({}), []).sections
+    sections = describe_comparison(build_document(compared, {}), []).sections
     (table,) = [section for section in sections if isinstance(section, Table) and section.title == title]
     return [list(row.cells) for row in table.rows]
 
@@ -124,7 +125,7 @@ def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
     assert read["variants"]["rs-9-3"]["at_least"]
     assert read["variants"]["rs-9-3"]["value"] < 150e9
     assert "rs-9-3" not in compared.document["recommended"]
-    assert compared.document["answer"][0].startswith("The repair was unfinished")
+    assert compared.document["answer"][0].endswith("the repair does not end within the simulated time.")
 
 
 @pytest.mark.parametrize(("order", "note"), [(("done", "open"), "> -20"), (("open", "done"), "< +25")])
@@ -135,7 +136,7 @@ def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str) -> None
         "open": {READ: (AtLeast(40e9),) * 3, TRAFFIC: (5e9,) * 3, PRICE: (10,) * 3},
     }
     compared = comparison({label: values[label] for label in order})
-    chosen = [replace(compared, objective=name).document({})["recommended"] for name in (READ, TRAFFIC, PRICE)]
+    chosen = [build_document(replace(compared, objective=name), {})["recommended"] for name in (READ, TRAFFIC, PRICE)]
     assert chosen == [[], [], ["open"]]
     only_reads = replace(compared, selected=(READ,))
     assert read_rows(only_reads) == [["repair reads, GB", *("> 40" if label == "open" else "50" for label in order)]]
@@ -161,7 +162,7 @@ def test_four_variants_with_many_expectations_fit_one_screen() -> None:
         for k in range(4)
     }
     expect = [f"{P99} < 400s", *(f"{PRICE} < {limit}" for limit in range(1000, 1030))]
-    document = replace(comparison(values, *expect), question="Which one? " * 16).document({})
+    document = build_document(replace(comparison(values, *expect), question="Which one? " * 16), {})
     lines = format_screen(describe_comparison(document, [])).splitlines()
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 100
@@ -172,7 +173,7 @@ def test_a_difference_within_chance_is_marked() -> None:
     """b - a is (-2, +1, -2): a mean of -1 with a standard error of 1. c is half of a in each run."""
     compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (38, 43, 42)}, "c": {PRICE: (20, 21, 22)}})
     assert read_rows(compared) == [["price, USD", "42", "~ 41", "21"]]
-    screen = format_screen(describe_comparison(compared.document({}), []))
+    screen = format_screen(describe_comparison(build_document(compared, {}), []))
     assert screen.startswith("Price: 42 USD with a; from 21 USD (c) to 41 USD (b) with the others.\n")
     assert "~ marks a difference from a that is within chance." in screen
 
@@ -180,10 +181,8 @@ def test_a_difference_within_chance_is_marked() -> None:
 @pytest.mark.slow
 def test_differences_of_equivalent_variants_are_marked_in_95_of_100_rows() -> None:
     draws = np.random.default_rng(3)
-    rows = [
-        comparison({label: {PRICE: draws.normal(100, 10, 5).tolist()} for label in "abc"}).document({})["metrics"][0]
-        for _ in range(400)
-    ]
+    samples = [{label: {PRICE: draws.normal(100, 10, 5).tolist()} for label in "abc"} for _ in range(400)]
+    rows = [build_document(comparison(values), {})["metrics"][0] for values in samples]
     marked = sum(all(row["variants"][label]["difference"]["within_chance"] for label in "bc") for row in rows)
     # Three standard deviations of a binomial count.
     assert marked == pytest.approx(380, abs=13)
@@ -191,7 +190,7 @@ def test_differences_of_equivalent_variants_are_marked_in_95_of_100_rows() -> No
 
 def test_one_run_cannot_tell() -> None:
     compared = comparison({"a": {PRICE: (10,)}, "b": {PRICE: (30,)}})
-    assert compared.document({})["answer"] == [
+    assert build_document(compared, {})["answer"] == [
         "Price: 10 USD with a; 30 USD with b.",
         "One run of each variant cannot separate a difference from chance: use --runs 5 or more.",
     ]
@@ -204,27 +203,27 @@ def test_the_objective_chooses_among_those_that_meet_the_expectations() -> None:
         "cheap": {P99: [0.15, 0.3, 0.15], PRICE: [10] * 3},
     }
     compared = comparison(values, f"{P99} < 200ms")
-    document = replace(compared, objective=PRICE).document({})
+    document = build_document(replace(compared, objective=PRICE), {})
     assert document["recommended"] == ["fair"]
     assert document["answer"][:2] == [
         "Choose fair: fair has the lowest price (20 USD) of those that meet the expectations.",
-        "cheap misses latency, p99 < 200ms (300 ms, in 1 of 3 runs).",
+        f"cheap misses {P99} < 200ms: it has 300 ms, and fails in 1 of 3 runs.",
     ]
-    assert compared.document({})["answer"][0] == "safe and fair meet the expectations."
-    assert compared.document({})["recommended"] == []
-    assert comparison(values, f"{P99} < 120ms").document({})["recommended"] == ["safe"]
+    assert build_document(compared, {})["answer"][0] == "safe and fair meet the expectations."
+    assert build_document(compared, {})["recommended"] == []
+    assert build_document(comparison(values, f"{P99} < 120ms"), {})["recommended"] == ["safe"]
     with pytest.raises(ScenarioError, match="neither lower nor higher"):
         resolve_objective("pangu.fill_ratio")
 
 
 def test_an_objective_does_not_choose_by_chance() -> None:
     compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (11, 11, 13)}, "c": {PRICE: (9, 12, 11)}})
-    assert replace(compared, objective=PRICE).document({})["recommended"] == ["c", "b"]
+    assert build_document(replace(compared, objective=PRICE), {})["recommended"] == ["c", "b"]
 
 
 def test_a_loss_comes_before_the_choice() -> None:
     compared = comparison({"a": {PRICE: (30, 30), LOST: (0, 0)}, "b": {PRICE: (10, 10), LOST: (0, 1)}})
-    first, second, *_ = replace(compared, objective=PRICE).document({})["answer"]
+    first, second, *_ = build_document(replace(compared, objective=PRICE), {})["answer"]
     assert first == "There are losses with b: data lost."
     assert second.startswith("Choose b")
 
@@ -237,7 +236,7 @@ def test_no_values_lead_to_advice_without_a_requirement(seed: int) -> None:
         label: {name: (scale * draws.uniform(1, 1.1, 1 + 2 * seed)).tolist() for name in (TRAFFIC, P99, PRICE, LOST)}
         for label, scale in (("a", 1), ("b", draws.uniform(2, 30)))
     }
-    document = replace(comparison(values), show=(PRICE,) * (seed % 2)).document({})
+    document = build_document(replace(comparison(values), show=(PRICE,) * (seed % 2)), {})
     assert not document["recommended"]
     assert not ADVICE.search(repr(describe_comparison(document, []).sections))
 

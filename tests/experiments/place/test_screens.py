@@ -102,8 +102,8 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
     Path("tree.json").write_text(json.dumps({"nodes": nodes}))
     imported = run("import", "ceph", "tree.json", "-o", "c.yaml")
     for screen in (imported, run("place", "c.yaml")):
-        assert "Today, a lost disk destroys no data. There is NO ROOM to rebuild some, such as osd." in screen
-        assert "Today, a lost machine destroys no data. The placement rule leaves nowhere" in screen
+        assert re.search(r"disk destroys no data\. For some, such as osd\.\d+, the repair stops because disks", screen)
+        assert "Today, a lost machine destroys no data. The repair stops because the placement rule" in screen
         (usable_tb,) = read_row(screen, "usable, room to rebuild a disk")
         if is_backfilling:
             assert 1.7 < usable_tb < 1.87

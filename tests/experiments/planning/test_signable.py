@@ -12,9 +12,10 @@ from feitian_sim.experiments.planning.alternatives import layouts
 from feitian_sim.experiments.planning.designs import CAPACITY_SECTIONS, assess_cluster
 from feitian_sim.experiments.planning.document import MIGRATION_FITS
 from feitian_sim.experiments.planning.evaluation import Evaluator
-from feitian_sim.experiments.planning.formulas import AT_RISK, NINES
+from feitian_sim.experiments.planning.formulas import NINES
 from feitian_sim.experiments.planning.outline import draw_outline, find_weaker_level
 from feitian_sim.experiments.runs.task import Task
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.report.kinds.plan import describe_decision
 from feitian_sim.report.renderers.terminal import format_screen

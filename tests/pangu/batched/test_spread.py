@@ -9,8 +9,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.losses.estimator import LossEstimator
-from feitian_sim.experiments.losses.figures import loss_figures, run_figures
+from feitian_sim.experiments.losses.estimator import LossEstimator, run_figures
+from feitian_sim.experiments.losses.figures import loss_figures
 from feitian_sim.pangu.batched.facts import Unavailable
 from feitian_sim.pangu.repair_limits import ZONE_LINKS
 from feitian_sim.scenario import Loaded

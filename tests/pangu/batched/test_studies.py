@@ -14,6 +14,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.compare.comparison import Comparison
+from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.runs.executors import InProcessEngine, next_task
 from feitian_sim.experiments.studies.study import study_of
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
@@ -109,7 +110,8 @@ def test_a_comparison_says_that_runs_share_a_layout_and_gives_no_interval_for_it
     path.write_text(text({"share_layout": True}, runs=3, faults=[LOSS], sweep={"pangu.placement": ["hdfs", "copyset"]}))
     found = compare(path, output=tmp_path).details.comparison
     assert layouts == [0, 0]
-    assert "The runs of each variant share one layout and survey" in found.document({}, only_goals=True)["method"][-1]
+    method = build_document(found, {}, only_goals=True)["method"]
+    assert "The runs of each variant share one layout and survey" in method[-1]
     assert found.cell("pangu.burst_loss_ratio", "copyset").estimate.interval is None
     assert found.cell("pangu.time_at_risk_s", "copyset").estimate.interval is not None
     assert found.cell("pangu.burst_loss_ratio", "copyset").difference.is_within_chance is None
@@ -119,7 +121,7 @@ def test_the_difference_between_two_single_surveys_is_marked_as_untested():
     name = "pangu.burst_loss_ratio"
     runs = {label: {run: {name: value} for run in range(3)} for label, value in (("a", 0.99), ("b", 0.9), ("c", 0.7))}
     found = Comparison(tuple(runs), "a", runs, {}, sharing_layout=tuple(runs))
-    table = describe_comparison(found.document({}), []).sections[1]
+    table = describe_comparison(build_document(found, {}), []).sections[1]
     assert [cell[0] == "?" for cell in table.rows[0].cells[1:]] == [False, True, True]
     assert "rests on one layout" in table.legend
 

@@ -127,7 +127,7 @@ def test_a_code_on_few_hosts(tmp_path: Path, capsys: pytest.CaptureFixture[str])
     lines = capsys.readouterr().out.splitlines()
     assert lines[0].startswith("Today, a lost disk destroys no data. Rebuilding it fills")
     assert lines[1].startswith(
-        "Today, a lost machine destroys no data, but stops writes. Rebuilding it breaks the placement"
+        "Today, a lost machine destroys no data, but stops writes. The repair ends only by breaking"
     )
     assert max(len(line) for line in lines if str(tmp_path) not in line) <= 100
 

@@ -12,10 +12,11 @@ import numpy as np
 from feitian_sim.experiments.durability.task import variant_document
 from feitian_sim.experiments.planning.designs import CAPACITY_SECTIONS, assess_cluster
 from feitian_sim.experiments.planning.evaluation import Evaluator
-from feitian_sim.experiments.planning.formulas import AT_RISK, NINES
+from feitian_sim.experiments.planning.formulas import NINES
 from feitian_sim.experiments.planning.migration import estimate_moves
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.faults.kinds.machines import MachineLoss
 from feitian_sim.kernel import YEAR
 from feitian_sim.scenario import Loaded, load

@@ -1,0 +1,147 @@
+"""The files of a comparison: the content of comparison.json, and comparison.csv."""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.answer.goals import expectation_label
+from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.compare.comparison import CONDITION_ROWS, Cell, Comparison, Condition
+from feitian_sim.experiments.compare.summary import summarize
+from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
+from feitian_sim.experiments.results.summary import expectation_row, plain
+from feitian_sim.kernel.metric import AtLeast
+
+#: What kind of bound a difference is, by whether the variant's value and the baseline's are lower bounds.
+_BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknown"}
+
+
+def build_document(comparison: Comparison, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
+    """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
+    answer = summarize(comparison)
+    goals = [goal.metric for goal in comparison.goals]
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "question": comparison.question,
+        "answer": list(answer.sentences),
+        "is_same": answer.is_same,
+        "method": [*simulated_sentences(comparison.means.values()), *_layout_note(comparison)],
+        "recommended": list(answer.recommended),
+        "objective": comparison.objective,
+        "baseline": comparison.baseline,
+        "variants": list(comparison.labels),
+        "conditions": [_describe_condition(comparison, condition) for condition in comparison.conditions],
+        "unrepaired": {label: outcome.value for label, outcome in comparison.unrepaired.items()},
+        "names": dict(comparison.names),
+        "axes": list(comparison.axes),
+        "run_counts": {label: len(comparison.runs[label]) for label in comparison.labels},
+        "pairing": "run n of every variant draws the same chance (common random numbers)",
+        "intervals": "95 %; of differences simultaneous over the variants (Dunnett on pairs, or BCa for quantiles)",
+        "runs_with_loss": {label: _lost_row(comparison, label) for label in comparison.labels},
+        "expectations": _expectation_rows(comparison),
+        "goals": goals,
+        "show": list(comparison.shown_first),
+        "selected": list(comparison.shown_first) if comparison.selected else [],
+        "cited": list(answer.cited),
+        "table": comparison.table_metrics,
+        "metrics": [_row(comparison, metric, definitions) for metric in (goals if only_goals else comparison.metrics)],
+    }
+
+
+def _describe_condition(comparison: Comparison, condition: Condition) -> dict[str, Any]:
+    return {
+        "name": condition.name,
+        "labels": dict(condition.labels),
+        "baseline": condition.baseline,
+        "table": comparison.parts[condition.name].list_rows(CONDITION_ROWS),
+    }
+
+
+def _layout_note(comparison: Comparison) -> list[str]:
+    sharing = comparison.sharing_layout
+    if not any(len(comparison.runs[label]) > 1 for label in sharing):
+        return []
+    who = "each variant" if len(sharing) == len(comparison.labels) else " and ".join(sharing)
+    return [shared_layout_sentence(f"The runs of {who}")]
+
+
+def _expectation_rows(comparison: Comparison) -> list[dict[str, Any]]:
+    rows: dict[str, dict[str, Any]] = {}
+    for label, verdicts in comparison.verdicts.items():
+        for verdict in verdicts:
+            name = expectation_label(verdict.text, verdict.metric, comparison.goal(verdict.metric).label)
+            row = rows.setdefault(verdict.text, {"text": verdict.text, "label": name, "variants": {}})
+            row["variants"][label] = expectation_row(verdict)
+    return list(rows.values())
+
+
+def _lost_row(comparison: Comparison, label: str) -> dict[str, Any] | None:
+    found = comparison.lost(label)
+    return None if found is None else {"hits": found[0], "runs": found[1], "interval": [found[2], found[3]]}
+
+
+def _row(comparison: Comparison, metric: str, definitions: Mapping[str, str]) -> dict[str, Any]:
+    goal = comparison.goal(metric)
+    cells = {label: cell for label in comparison.labels if (cell := comparison.cell(metric, label))}
+    reference = comparison.references.get(metric)
+    baselines = {label: comparison.get_part(label).baseline for label in cells}
+    return {
+        "name": metric,
+        "label": goal.label,
+        "unit": comparison.units.get(metric, ""),
+        "definition": definitions.get(metric, ""),
+        "better": goal.better,
+        "variants": {label: _cell_row(cell, cells.get(baselines[label])) for label, cell in cells.items()},
+        **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
+    }
+
+
+def write_csv(comparison: Comparison, path: Path) -> None:
+    """Write every metric as a table, with a row for each variant."""
+    with text_file(path.parent, path.name) as file:
+        writer = csv.writer(file, lineterminator="\n")
+        writer.writerow(
+            ("metric", "unit", "variant", "value", "low", "high", "difference", "difference_low", "difference_high",
+             "pairs", "method", "at_least")
+        )  # fmt: skip
+        for metric in comparison.metrics:
+            for label in comparison.labels:
+                cell = comparison.cell(metric, label)
+                if cell is not None:
+                    writer.writerow((metric, comparison.units.get(metric, ""), label, *_csv_row(cell)))
+
+
+def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
+    row: dict[str, Any] = {
+        "value": plain(cell.estimate.value),
+        "at_least": isinstance(cell.estimate.value, AtLeast),
+        "interval": None if cell.estimate.interval is None else [plain(bound) for bound in cell.estimate.interval],
+        "runs": cell.estimate.runs,
+    }
+    if cell.difference is not None and baseline is not None:
+        bounds = row["at_least"], isinstance(baseline.estimate.value, AtLeast)
+        found = cell.difference
+        low_high = None if found.low is None or found.high is None else [plain(found.low), plain(found.high)]
+        row["difference"] = {
+            "value": plain(found.value),
+            "interval": low_high,
+            "within_chance": found.is_within_chance,
+            "bound": _BOUNDS.get(bounds),
+            "pairs": found.pairs,
+            "method": found.method,
+        }
+    return row
+
+
+def _csv_row(cell: Cell) -> tuple[Any, ...]:
+    low, high = cell.estimate.interval or (None, None)
+    found = cell.difference
+    at_least = int(isinstance(cell.estimate.value, AtLeast))
+    value = float(cell.estimate.value)
+    if found is None:
+        return (value, low, high, None, None, None, None, None, at_least)
+    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, at_least)
