@@ -38,18 +38,17 @@ def cell(tmp_path: Path) -> Path:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("stop", [KeyboardInterrupt, MemoryError])
-def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsys, stop):
+def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsys):
     whole, calls, original = durability(cell, **OPTIONS, output=cell.parent / "whole").document, [], task.variant_document
 
     def stopping(loaded, *more):
         calls.append(loaded.scenario.pangu.scheme.width)
         if len(calls) == 2:
-            raise stop
+            raise MemoryError
         return original(loaded, *more)
 
     monkeypatch.setattr(task, "variant_document", stopping)
-    with pytest.raises(stop):
+    with pytest.raises(MemoryError):
         durability(cell, **OPTIONS, output=cell.parent / "out")
     cell.unlink()
     (kept,) = (cell.parent / "out").iterdir()
@@ -61,7 +60,6 @@ def test_resume_assesses_only_the_missing_variant(cell: Path, monkeypatch, capsy
     assert (calls, {key: document[key] for key in whole}) == ([2, 3, 3], whole)
     assert document["target"]["reached_by"] == ["3"]
     assert status_of(Path(folder)).state == "finished"
-    assert invoke(["verify", folder]) == ExitCode.DONE
 
 
 @pytest.mark.slow

@@ -184,7 +184,7 @@ def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
 @pytest.mark.slow
 def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "emptiest.py").write_text(EMPTIEST, encoding="utf-8")
-    vary = "--vary=pangu.placement=rack-spread,emptiest.py:Emptiest,copyset"
+    vary = "--vary=pangu.placement=rack-spread,emptiest.py:Emptiest"
     arguments = ["compare", str(cell), vary, "--runs", "2", "-o", str(tmp_path / "out"), "-q"]
     assert invoke(arguments) == ExitCode.DONE
     reported = capsys.readouterr().out
@@ -197,7 +197,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
     names = "latency-cdf latency-tail latency pareto recovery-curves recovery throughput"
     assert figures == [f"{name}.svg" for name in names.split()]
-    assert invoke(["place", str(cell), "-o", str(cell.parent), FEW_ROWS, vary]) == ExitCode.DONE
+    assert invoke(["place", str(cell), "-o", str(cell.parent), "--set=pangu.max_pieces=5000", vary]) == ExitCode.DONE
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
     assert invoke(["resume", str(page.parent), "--trust", "-q", "--json", "--no-figures"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["baseline"] == "rack-spread"

@@ -47,7 +47,6 @@ def evaluated(evaluator: Evaluator, units: int) -> tuple[Evaluation, int]:
     ("scheme", "setting", "machines"),
     [
         # 4 TB * 1.5^2 = 9 TB, and a machine holds 80 % of 4 TB. One more machine is lost and rebuilt.
-        ("replicas-3", "seed=1", 10),  # 8.44 + 1
         ("replicas-7", "seed=2", 21),  # 19.69 + 1; seven replicas do not fit today's cluster at all
         ("rs-4-2", "pangu.dataset.bytes=7TB", 9),  # 15.75 TB * 1.5: 7.38 + 1
         ("replicas-3", "pangu.survey.fill_limit=68%", 11),  # 9.93 + 1

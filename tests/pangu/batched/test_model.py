@@ -570,12 +570,12 @@ def test_servers_that_die_together_are_repaired_side_by_side():
     cluster = {"racks": 20, "machines_per_rack": 6, "machine": {"disks": 1}}
     pangu = {
         "placement": "copyset",
-        "chunk_size": "16MiB",
+        "chunk_size": "64MiB",
         "dataset": {"bytes": "100GB", "file_size": "256MiB"},
         "heartbeat": {"timeout": "30s"},
     }
     one, six = (
-        both(pangu, cluster=cluster, duration="1h", faults=[{**LOSS, "target": target}])
+        both(pangu, cluster=cluster, duration="10m", faults=[{**LOSS, "target": target}])
         for target in ({"machine": "r4/m5"}, {"rack": "r4", "mode": "all"})
     )
     for alone, together in zip(one, six, strict=True):

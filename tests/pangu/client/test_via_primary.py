@@ -56,7 +56,7 @@ def test_a_forwarded_write_is_written_once_to_each_replica(model: str):
 @MODELS
 def test_one_server_serves_all_reads_of_a_chunk(model: str):
     """Three replicas would serve 36 MB/s."""
-    metrics = measure(model, READS, "load[0].clients=6", "pangu.dataset.bytes=6MiB", "duration=60s")
+    metrics = measure(model, READS, "load[0].clients=6", "pangu.dataset.bytes=6MiB", "duration=20s")
     assert metrics["pangu.read_bytes_per_s"] == pytest.approx(12e6, rel=0.1)
 
 

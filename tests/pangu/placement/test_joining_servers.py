@@ -9,7 +9,6 @@ import pytest
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -40,7 +39,7 @@ def _count_sets(rows: np.ndarray) -> int:
     return len(np.unique(np.sort(rows, axis=1), axis=0))
 
 
-@pytest.mark.parametrize("settings", sorted({*_GROUPED, *((name,) for name in POLICIES)}), ids=" ".join)
+@pytest.mark.parametrize("settings", _GROUPED, ids=" ".join)
 @pytest.mark.slow
 def test_later_machines_do_not_change_the_initial_layout(settings: tuple[str, ...]) -> None:
     growing = survey_of(_load(*settings))

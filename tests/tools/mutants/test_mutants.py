@@ -13,7 +13,7 @@ from tests.tools.mutants.replay import Replays, replays
 from tests.tools.mutants.row import MAXIMUM, Alone, Row
 from tests.tools.mutants.table import BLIND, EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE, PUBLISHED
 
-#: The cheapest bugs of each system, by their recorded CPU times. The release check hunts all: ``make mutants``.
+#: The cheapest bugs of each system, by their recorded CPU times. ``make mutants`` hunts all.
 _CHEAPEST = {
     "ace": ("AC-05",),
     "dayu": ("OWN-261",),
