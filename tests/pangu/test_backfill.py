@@ -310,3 +310,12 @@ def test_writes_to_a_group_that_waits_move_with_it(model: str, event: str, schem
     busy = run(model, *settings, writes).metrics
     metric = "pangu.moved_bytes"
     assert 1.05 < busy[metric] / idle[metric] < 1.6
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", MODELS)
+def test_no_group_moves_before_a_lost_server_is_out(model):
+    """A loss also remaps whole groups, which the balancer had taken off the lost disks. They too wait for the delay."""
+    settings = ("pangu.placement.groups=128", "pangu.repair.delay=10m", "duration=60s", "sample_every=10s")
+    fault = "faults=[{kind: machine-loss, at: 10s, target: {machine: r5/m0}}]"
+    assert not run(model, fault, *settings).metrics.get("pangu.balance_moved_bytes")

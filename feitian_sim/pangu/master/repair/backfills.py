@@ -89,6 +89,8 @@ class BackfillScheduler(RepairScheduler):
         self._full_disks: dict[int, int] = {}
         # The mask of open servers, as bytes, when the groups were last mapped; None after a change of a disk.
         self._mapped_for: bytes | None = None
+        # Whether disks that are gone were then left in the map.
+        self._has_deferred_remap = False
         # Waiting chunks whose delay is over.
         self._due: dict[int, None] = {}
         self._backfills = BackfillPlan.create_empty()
@@ -443,17 +445,23 @@ class BackfillScheduler(RepairScheduler):
                 self._full_disks[disk] = free_bytes
 
     def _remap(self) -> bool:
-        """Remap the groups if the usable disks have changed, and return whether they have."""
+        """Remap the groups if the usable disks have changed, and return whether they were remapped.
+
+        Disks that are merely gone stay in the map until a copy is due, like an OSD that is down but not out.
+        """
         view = self._view
         is_open = view.alive & view.accepting
-        if is_open.tobytes() == self._mapped_for:
+        is_needed = bool(self._due or self._misplaced or self._running_steps or self.slots.running)
+        if is_open.tobytes() == self._mapped_for and not (is_needed and self._has_deferred_remap):
             return False
         self._mapped_for = is_open.tobytes()
         has_data = np.r_[view.alive[self._map.server_of[:-1]], False]
         for server, disks in self._failed_disks.items():
             has_data[self._first_disk[server] + np.array(disks, dtype=np.int64)] = False
         usable = has_data[:-1] & is_open[self._map.server_of[:-1]]
-        if np.array_equal(usable, self._map.usable):
+        is_changed = usable != self._map.usable
+        self._has_deferred_remap = bool(is_changed.any()) and not is_needed and not (is_changed & has_data[:-1]).any()
+        if self._has_deferred_remap or not is_changed.any():
             return False
         former = self._map.disks.copy()
         groups, before = self._map.remap(usable)
