@@ -104,6 +104,8 @@ class Disk:
     scrub_share = 0.0
     #: The time of the seeks to a log that went through :meth:`position`. The caller adds it.
     bulk_commit_ns = 0
+    # The time of the seeks for bulk transfers. The power meter has it, but as busy time it belongs to the head's link.
+    _bulk_seek_ns = 0
     # When the last commit to a log started.
     _committed_ns = -1
 
@@ -593,8 +595,8 @@ class Disk:
 
     @property
     def queue_busy_ns(self) -> int:
-        """The total time that the disk has spent on small requests and seeks."""
-        return 0 if self._queue.power is None else self._queue.power.busy_ns
+        """The total time that the disk has spent on small requests, and on the first seek of each transfer."""
+        return 0 if self._queue.power is None else self._queue.power.busy_ns - self._bulk_seek_ns
 
     def transfer_ns(self, link: int, size_bytes: int) -> int:
         """Disk busy time for ``size_bytes`` of a bulk transfer over one of its links."""
@@ -604,6 +606,7 @@ class Disk:
         """Add the energy of ``times`` seeks for bulk transfers: full power while the head moves."""
         if self._queue.power is not None and self.config.half_duplex:
             self._queue.power.add_busy(times * self.config.seek)
+            self._bulk_seek_ns += times * self.config.seek
 
     def settle_power(self) -> None:
         """Update the power draw after the disk started or stopped working: it draws power only while it works."""

@@ -15,8 +15,8 @@ _BATCH = "pangu.move_batch"
 _BALANCE = "pangu.balance"
 _PLANNED = "pangu.balance_planned"
 _HOT = "pangu.chunk_hot"
-#: The facts by which placement groups get disks.
-_GAINS = ("pangu.joined", "pangu.server_returned", "hardware.disk_replaced")
+#: The facts by which placement groups get disks, apart from the return of a server.
+_GAINS = ("pangu.joined", "hardware.disk_replaced")
 
 
 def _move_total(amount: float, tables: Tables) -> float:
@@ -90,6 +90,16 @@ def _merged(starts_s: Floats, ends_s: Floats, until_s: float) -> tuple[tuple[flo
     return tuple(zip(starts_s[is_first].tolist(), ends_s[np.roll(is_first, -1)].tolist(), strict=True))
 
 
+def _find_returns_s(tables: Tables) -> Floats:
+    """Return when servers came back that had been declared dead. The others have only registered with a new master."""
+    dead, returned = (
+        zip(tables.column(kind, "server").tolist(), tables.column(kind, "time_s").tolist(), strict=True)
+        for kind in ("pangu.server_dead", "pangu.server_returned")
+    )
+    first_deaths_s = dict(reversed(list(dead)))
+    return np.array([time_s for server, time_s in returned if first_deaths_s.get(server, np.inf) <= time_s])
+
+
 def _find_balancing(tables: Tables, moved_s: Column) -> tuple[Floats, Floats]:
     """Return the start and end of each period in which the rebalancer had work. The last end may be infinite.
 
@@ -105,7 +115,7 @@ def _find_balancing(tables: Tables, moved_s: Column) -> tuple[Floats, Floats]:
     joined_s = [joined.get(name, 0.0) if action == "add" else 0.0 for name, action in zip(machines, actions, strict=True)]
     effective_s, moved_s = np.maximum(requested_s, joined_s), np.sort(moved_s)
     remapped_s = tables.column("pangu.groups_remapped", "time_s")
-    gained_s = np.concatenate([requested_s, *(tables.column(kind, "time_s") for kind in _GAINS)])
+    gained_s = np.concatenate([requested_s, _find_returns_s(tables), *(tables.column(kind, "time_s") for kind in _GAINS)])
     periods = []
     for first, after in edges.reshape(-1, 2).tolist():
         since_s = times_s[first - 1] if first else 0.0
