@@ -65,6 +65,7 @@ _OF_CLIENTS = (
     "pangu.client.call_deadline", "pangu.client.data_deadline", "kuafu.keepalive", "cluster.network.stall_timeout",
     "pangu.client.avoid", "pangu.client.location_cache_ttl", "cluster.sharing.background", "pangu.repair.weight",
     "pangu.client.via_primary", "pangu.block_file.write_cpu", "kuafu.threads_per_disk", "kuafu.cpu_per_message",
+    "cluster.sharing.classes", "cluster.sharing.disk_quantum",
 )  # fmt: skip
 
 
