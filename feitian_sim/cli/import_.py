@@ -12,6 +12,8 @@ import click
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
 
+#: A first question about an imported storage cluster: what if its disks were larger?
+_WHAT_IF = "--incidents --vary cluster.machine.disk.capacity=today,24TB"
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
@@ -60,7 +62,7 @@ def ceph_command(
         raise click.BadParameter(str(error), param_hint="--data") from None
     if data_bytes == 0:
         raise click.BadParameter("expected a size above 0, such as 100TB", param_hint="--data")
-    _write(import_ceph(files, pool, device_class, data_bytes), output, force, "place")
+    _write(import_ceph(files, pool, device_class, data_bytes), output, force, "compare", _WHAT_IF)
 
 
 @import_command.command("hdfs")
@@ -73,7 +75,7 @@ def hdfs_command(files: tuple[Path, ...], disks: int | None, output: Path, force
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
     from feitian_sim.experiments.importers.hdfs import import_hdfs
 
-    _write(import_hdfs(files, disks), output, force, "place")
+    _write(import_hdfs(files, disks), output, force, "compare", _WHAT_IF)
 
 
 @import_command.command("kubernetes")
@@ -87,7 +89,7 @@ def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, f
     _write(import_kubernetes(files, all_nodes=all_nodes), output, force, "run")
 
 
-def _write(imported: Imported, output: Path, force: bool, next_command: str) -> None:
+def _write(imported: Imported, output: Path, force: bool, next_command: str, next_options: str = "") -> None:
     """Write the files, and print today's risks, the account and the subcommand to try next."""
     if not output.name:
         raise click.UsageError("-o needs a file name, such as scenario.yaml")
@@ -104,7 +106,7 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str) -> 
 
         click.echo(format_today(output))
     click.echo("\n".join([f"Wrote {', '.join(map(str, paths))}", *imported.account()]))
-    click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))}", err=True)
+    click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))} {next_options}".rstrip(), err=True)
     if imported.plan:
         click.echo(f"To find what to buy: feitian plan {shlex.quote(str(paths[-1]))}", err=True)
 

@@ -107,7 +107,7 @@ def _list_rows() -> Iterator[DesignRow]:
             label=f"mean time at risk after the loss of a {noun}",
             unit="s",
             better="lower",
-            definition=f"The time from the loss of a {noun} until all data has its redundancy again, at the mean load "
+            definition=f"The time from the loss of a {noun} until all data has its redundancy again, under the loads "
             f"and without a replacement. It is the mean over the {noun}s.",
         )
     yield from _list_loss_rows("worst", "The maximum over the lost units of the reserved level.")

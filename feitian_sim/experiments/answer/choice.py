@@ -6,7 +6,6 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.experiments.answer.goals import expectation_label
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.metric import AtLeast, Direction
 from feitian_sim.kernel.number_format import format_quantity
@@ -70,8 +69,12 @@ def choose(
 
 
 def describe_misses(candidates: Sequence[Candidate]) -> list[str]:
-    """Return a sentence for each candidate that misses an expectation."""
-    return [f"{candidate.name} misses {join_words(candidate.misses)}." for candidate in candidates if candidate.misses]
+    """Return a line for each candidate that misses expectations, with a sentence for each of them."""
+    return [
+        f"{candidate.name} misses {'. It also misses '.join(candidate.misses)}."
+        for candidate in candidates
+        if candidate.misses
+    ]
 
 
 def _optimise(
@@ -103,11 +106,11 @@ def _optimise(
     return Choice((best, *tied), tuple(sentences))
 
 
-def format_miss(verdict: Verdict, label: str) -> str:
-    """Return an expectation that does not hold, such as ``price < 20 (30 USD)``. ``label`` is that of its metric."""
+def format_miss(verdict: Verdict, where: str = "") -> str:
+    """Return an expectation that does not hold, as it is written, and then ``where`` and the value that was found."""
     found = "no value" if verdict.found is None else format_quantity(verdict.found, verdict.unit)
     if not verdict.runs_failed:
-        found += ", undecided"
+        found += ", and the runs do not decide it"
     elif verdict.runs > 1:
-        found += f", in {verdict.runs_failed} of {verdict.runs} runs"
-    return f"{expectation_label(verdict.text, verdict.metric, label)} ({found})"
+        found += f", and fails in {verdict.runs_failed} of {verdict.runs} runs"
+    return f"{verdict.text.strip()}{where}: it has {found}"

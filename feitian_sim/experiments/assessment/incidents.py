@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions, Missing, UnitLoss
+from feitian_sim.experiments.assessment.repair_times import time_losses
 from feitian_sim.experiments.studies.incidents import ALL_LEVELS
 from feitian_sim.scenario.design_rows import LEVELS
 
@@ -28,13 +29,13 @@ def simulate_incidents(
         # Even with one disk, a machine is another incident: only a timeout shows its loss.
         if len(losses.units["machine"].names) > 1:
             wanted.add("machine")
-    fills = {
-        level: list(losses.lose_level(level))
+    found = {
+        level: time_losses(design, level, losses.choose(level))
         for level, units in losses.units.items()
         if level in wanted and units.names[0]
     }
     for text in incidents:
         level, _, pattern = text.partition("=")
         if level in LEVELS and pattern and (name := losses.find_unit(level, pattern)):
-            fills[text] = [losses.lose(level, name)]
-    return {text: tuple(fill.loss for fill in results if fill.loss is not None) for text, results in fills.items()}
+            found[text] = time_losses(design, level, {name: 1.0})
+    return found

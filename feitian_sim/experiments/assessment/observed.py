@@ -68,7 +68,7 @@ def list_run_settings(loaded: Loaded, values: Sequence[str], *, unit_count: int)
         *survey,
         *_list_table_settings(loaded, unit_count),
         *list_budget_settings(loaded, values),
-        format_replacement("load", _list_steady_loads(loaded)),
+        format_replacement("load", list_steady_loads(loaded)),
     ]
 
 
@@ -84,7 +84,7 @@ def _list_table_settings(loaded: Loaded, unit_count: int) -> list[str]:
     return [f"pangu.max_pieces={-(-piece_count(scenario) // weight)}"]
 
 
-def _list_steady_loads(loaded: Loaded) -> list[dict[str, Any]]:
+def list_steady_loads(loaded: Loaded) -> list[dict[str, Any]]:
     """Return the reads and writes as plain data, so that they last for a run of any length."""
     scenario = loaded.scenario
     assert scenario.pangu is not None

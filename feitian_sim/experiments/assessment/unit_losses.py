@@ -91,11 +91,15 @@ class UnitLosses:
         """The fullest disk before any loss."""
         return self._measure_fill(self._start_bytes, self._balanced)
 
-    def lose_level(self, level: str) -> Iterator[Fill]:
-        """Yield the result for each unit that is needed for the mean and the worst of a level."""
+    def choose(self, level: str) -> dict[str, float]:
+        """Return the full names of the units that are needed for the mean and the worst of a level, with weights."""
         if level not in self._chosen:
             self._chosen[level] = choose_units(level, self.units, self.fills, self._start_bytes, self._runs.datacenter)
-        for name, weight in self._chosen[level].items():
+        return self._chosen[level]
+
+    def lose_level(self, level: str) -> Iterator[Fill]:
+        """Yield the result for each unit that :meth:`choose` returns."""
+        for name, weight in self.choose(level).items():
             yield self.lose(level, name, weight)
 
     def find_unit(self, level: str, pattern: str) -> str | None:
@@ -113,13 +117,16 @@ class UnitLosses:
         assert fill.loss is not None
         return replace(fill, loss=replace(fill.loss, weight=weight))
 
+    def create_fault(self, level: str, name: str) -> DiskFail | MachineLoss:
+        """Return the loss of the unit of this full name."""
+        fault_class = DiskFail if level == "disk" else MachineLoss
+        return fault_class.model_validate(create_loss(self._cluster, f"{level}={name}"))
+
     def _simulate(self, level: str, name: str) -> Fill:
         raise_if_requested()
         (label,) = self._where.shorten([name])
         self._notify(f"repairing {level.replace('_', ' ')} {label}")
-        fault_class = DiskFail if level == "disk" else MachineLoss
-        fault = fault_class.model_validate(create_loss(self._cluster, f"{level}={name}"))
-        aftermath = self._runs.follow_loss(fault, self.balanced_table)
+        aftermath = self._runs.follow_loss(self.create_fault(level, name), self.balanced_table)
         used_bytes = self.fills.estimate_bytes(aftermath)
         fullest_disk, fullest_ratio = self._find_fullest(used_bytes)
         fill = self._measure_fill(used_bytes, aftermath)

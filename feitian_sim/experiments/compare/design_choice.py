@@ -7,9 +7,8 @@ from dataclasses import replace
 from functools import partial
 
 from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose
-from feitian_sim.experiments.answer.goals import expectation_label
 from feitian_sim.experiments.answer.ranges import describe_values
-from feitian_sim.experiments.assessment.model import Assessment, Risk
+from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
 from feitian_sim.experiments.assessment.rows import SWITCH, define_row, list_cells
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import interval
@@ -44,7 +43,7 @@ def choose_design(
     columns = []
     for column in table.columns:
         layouts = _list_layouts(table, column)
-        misses = (_describe_miss(line, layouts, define_row(line.metric, metrics).label) for line in requirements)
+        misses = (_describe_miss(line, layouts) for line in requirements)
         columns.append(replace(column, missed=tuple(filter(None, misses))))
     by_name = {column.name: column for column in columns if column.assessments}
     candidates = [
@@ -72,7 +71,7 @@ def choose_design(
 
 def meets(table: DesignTable, column: Column, line: Expectation) -> bool:
     """Return whether a design meets a requirement in every layout."""
-    return not _describe_miss(line, _list_layouts(table, column), "")
+    return not _describe_miss(line, _list_layouts(table, column))
 
 
 def _get_unit(row: RowDefinition) -> str:
@@ -110,7 +109,7 @@ def _get_value(cell: Cell) -> float | None:
     return AtLeast(cell.value) if cell.is_lower_bound else cell.value
 
 
-def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]], label: str) -> str:
+def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]]) -> str:
     """Return the requirement with the worst value that misses it; "" if it holds in every layout."""
     cells = [layout.get(line.metric, _ABSENT) for layout in layouts]
     missed = [cell for cell in cells if not line.check({line.metric: _get_value(cell)}).held]
@@ -118,11 +117,12 @@ def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]], lab
         return ""
     values = [value for cell in missed if (value := _get_value(cell)) is not None]
     if len(values) == len(missed):
-        found = format_quantity(max(values, key=lambda value: abs(value - line.limit)), line.unit)
+        worst = max(values, key=lambda value: abs(value - line.limit))
+        found = f"it has {format_quantity(worst, line.unit)}"
     else:
-        found = next((cell.outcome.value for cell in missed if cell.outcome), "no value")
-    scope = f", in {len(missed)} of {len(cells)} layouts" if len(cells) > 1 else ""
-    return f"{expectation_label(line.text, line.metric, label)} ({found}{scope})"
+        found = next((CONSEQUENCES[cell.outcome] for cell in missed if cell.outcome in CONSEQUENCES), "it has no value")
+    scope = f", and fails in {len(missed)} of {len(cells)} layouts" if len(cells) > 1 else ""
+    return f"{line.text.strip()}: {found}{scope}"
 
 
 def _is_tie(table: DesignTable, columns: Mapping[str, Column], row: str, best: str, other: str) -> bool:

@@ -22,6 +22,8 @@ _STEP_RATIO = 1.25
 #: The same while no repair has started, so that the curve does not fall before the loss is detected.
 _WAITING_STEP_RATIO = 1.02
 _MAX_CURVE_POINTS = 60
+#: A repair that is only timed is looked at so often in its window.
+_LOOKS = 64
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -98,6 +100,14 @@ class LossWatch:
             curve=tuple(curve[index] for index in kept.tolist()),
             disks=None if counts.destroyed_pieces else arrays.disks[: len(cell.table)],
         )
+
+    def time_repair(self, cell: BatchedCell, *, start_ns: int, window_ns: int) -> float | None:
+        """Run the simulation only until no group lacks a piece. Return its seconds; None if they exceed ``window_ns``."""
+        for look in range(1, _LOOKS + 1):
+            self._sim.run_until(start_ns + window_ns * look // _LOOKS)
+            if not cell.table.counts.degraded_groups:
+                return float(max(0, cell.scheduler.lanes[REPAIR].last_ns - start_ns) / SECOND)
+        return None
 
     def _run(
         self, cell: BatchedCell, config: PanguConfig, rebalancer: Rebalancer, start_ns: int

@@ -385,7 +385,7 @@ class BatchedRuns:
             sim.plugins.replacements = create_replacements(scenario, self._loaded.policies)
             with sim.activate(), blaming(tuple(part.own for part in self._loaded.policies)):
                 watch = LossWatch(sim)
-                datacenter, cell = self._start_alone(sim, table, self._loads, on_log=None)
+                datacenter, cell = self._start_alone(sim, table, self._loads, on_log=None, follows_servers=True)
                 cell.enable_splitting(self.layout)
                 faults.install(sim, datacenter, cell.daemons, [] if loss is None else [loss])
                 aftermath = watch.follow(cell, self._config, self.rebalancer, start_ns=(loss and loss.at) or 0)
@@ -394,20 +394,72 @@ class BatchedRuns:
             gc.collect(0)
         return aftermath
 
+    def time_repair(
+        self,
+        loss: Fault,
+        table: GroupTable | None,
+        loads: Mapping[str, ReadLoad | WriteLoad],
+        *,
+        request_budget: int,
+        window_ns: int,
+    ) -> float | None:
+        """Return the seconds at risk of :meth:`follow_loss`, but beside the simulated requests of steady ``loads``.
+
+        Returns None if the repair takes longer than ``window_ns``, over which ``request_budget`` is spread.
+        """
+        self._plugin_state.reset()
+        loaded = self._loaded
+        scenario = loaded.scenario
+        start_ns = loss.at or 0
+        with no_collection():
+            sim = Simulation(scenario.seed, self.datacenter.sim.run_number)
+            sim.plugins.replacements = create_replacements(scenario, loaded.policies)
+            with sim.activate(), blaming(tuple(part.own for part in loaded.policies)):
+                watch = LossWatch(sim)
+                datacenter, cell = self._start_alone(sim, table, {}, on_log=None)
+                cell.enable_splitting(self.layout)
+                Requests(
+                    datacenter,
+                    cell,
+                    self.layout,
+                    config=self._config.model_copy(update={"request_budget": request_budget}),
+                    kuafu=scenario.kuafu,
+                    loads=loads,
+                    busy_start_ns=0,
+                    duration_ns=start_ns + window_ns,
+                    find_file=partial(find_data_file, base_dir=loaded.base_dir, data_dirs=loaded.data_dirs),
+                    capacity_check=CapacityCheck(datacenter, cell),
+                )
+                faults.install(sim, datacenter, cell.daemons, [loss])
+                at_risk_s = watch.time_repair(cell, start_ns=start_ns, window_ns=window_ns)
+            cell.dissolve()
+            del sim, watch, datacenter, cell
+            gc.collect(0)
+        return at_risk_s
+
     def _start_alone(
         self,
         sim: Simulation,
         table: GroupTable | None,
         loads: Mapping[str, ReadLoad | WriteLoad],
         on_log: Callable[[Rows[LogRow]], object] | None,
+        *,
+        follows_servers: bool = False,
     ) -> tuple[DataCenter, BatchedCell]:
-        """Start Pangu without a platform, on new hardware and a copy of the table, under the mean of ``loads``."""
+        """Start Pangu without a platform, on new hardware and a copy of the table, under the mean of ``loads``.
+
+        ``follows_servers``: whether the load of lost servers goes to the others.
+        """
         datacenter = DataCenter(sim, self._loaded.scenario.cluster)
         for name in self.planned.absent:
             datacenter.machine(name).switch_off("not added yet")
         cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
-            MeanLoad(datacenter, cell, self._config.repair.weight).expect(demands(loads, self._config, datacenter))
+            mean_load = MeanLoad(datacenter, cell, self._config.repair.weight)
+            spread_loads = partial(mean_load.expect, demands(loads, self._config, datacenter))
+            spread_loads()
+            if follows_servers:
+                cell.after_change.append(spread_loads)
         return datacenter, cell
 
     def table_on(self, disks: Column, origins: Ints | slice = slice(None), weight: int = 1) -> GroupTable:

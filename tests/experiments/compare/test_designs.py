@@ -171,7 +171,7 @@ def test_a_file_with_a_plan_is_compared_at_its_fill_limit(tmp_path: Path, monkey
     assert [usable_bytes["three"], usable_bytes["two"]] == pytest.approx([70e9 / 3, 70e9 / 2], rel=0.08)
     assert results.designs.columns[2].rejection_reason
     assert results.recommended == ["three"]
-    assert len(results.missed["two"]) == 1
+    assert results.missed["two"] == ["design.tolerated_racks_count >= 2: it has 1"]
     assert results.summary.query("metric == 'design.switch_ratio'")["value"].tolist() == [0, 0]
     assert placed == [3, 2]
 

@@ -1,0 +1,91 @@
+"""Times the repairs of a level beside closed loads, whose rate is a result of the repair and not known in advance.
+
+Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. The longest repair is
+then simulated again beside requests, as in a run. The others keep their proportion to it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.model import RepairOutcome, UnitLoss
+from feitian_sim.experiments.assessment.observed import list_steady_loads, reload
+from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.experiments.studies.incidents import MAX_DOUBLINGS, choose_window_s
+from feitian_sim.kernel import SECOND
+from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.source.overrides import format_replacement
+
+#: The requests for timing a repair, which needs fewer than a percentile does.
+_MIN_REQUESTS = 10_000
+_REQUESTS_PER_CLIENT = 200
+
+
+def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tuple[UnitLoss, ...]:
+    """Return the losses of some units of a level. ``weights``: the units that each stands for, by its full name."""
+    losses = {name: loss for name, weight in weights.items() if (loss := design.losses.lose(level, name, weight).loss)}
+    repaired = {
+        name: loss
+        for name, loss in losses.items()
+        if loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) and loss.rebuilt_bytes
+    }
+    clients = _count_closed_clients(design)
+    if not clients or not repaired:
+        return tuple(losses.values())
+    name = max(repaired, key=lambda name: repaired[name].at_risk_s)
+    longest = repaired[name]
+    at_risk_s, has_ended = _time_beside_requests(design, longest, name, clients)
+    waiting_s = _find_waiting_s(longest)
+    ratio = max(0.0, at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
+    for name, loss in repaired.items():
+        losses[name] = replace(_stretch(loss, ratio), outcome=loss.outcome if has_ended else RepairOutcome.UNFINISHED)
+    return tuple(losses.values())
+
+
+def _count_closed_clients(design: Design) -> int:
+    scenario = design.loaded.scenario
+    loads = simulated_loads(scenario).values()
+    return sum(load.client_count(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
+
+
+def _time_beside_requests(design: Design, loss: UnitLoss, name: str, clients: int) -> tuple[float, bool]:
+    """Return the seconds at risk after the loss of the unit of this full name, and whether its repair has ended."""
+    design.notify(f"timing the repair of {loss.level.replace('_', ' ')} {loss.unit} beside requests")
+    steady = reload(design.loaded, format_replacement("load", list_steady_loads(design.loaded)), lint=False)
+    for doublings in range(MAX_DOUBLINGS + 1):
+        raise_if_requested()
+        window_s = choose_window_s(loss.at_risk_s) * 2**doublings
+        at_risk_s = design.runs.time_repair(
+            design.losses.create_fault(loss.level, name),
+            design.losses.balanced_table,
+            simulated_loads(steady.scenario),
+            request_budget=min(design.config.request_budget, max(_MIN_REQUESTS, _REQUESTS_PER_CLIENT * clients)),
+            window_ns=round(window_s * SECOND),
+        )
+        if at_risk_s is not None:
+            return at_risk_s, True
+    return window_s, False
+
+
+def _find_waiting_s(loss: UnitLoss) -> float:
+    """Return the last time at which nothing was repaired yet. Loads do not change it."""
+    missing_bytes = max(size_bytes for _, size_bytes in loss.curve)
+    times_s = (time_s for time_s, size_bytes in loss.curve if size_bytes == missing_bytes and time_s < loss.at_risk_s)
+    return max(times_s, default=0.0)
+
+
+def _stretch(loss: UnitLoss, ratio: float) -> UnitLoss:
+    """Return a loss whose copies take ``ratio`` times as long."""
+    waiting_s = _find_waiting_s(loss)
+
+    def convert(time_s: float) -> float:
+        return min(time_s, waiting_s) + ratio * max(0.0, time_s - waiting_s)
+
+    return replace(
+        loss,
+        at_risk_s=convert(loss.at_risk_s),
+        last_copy_s=convert(loss.last_copy_s),
+        curve=tuple((convert(time_s), size_bytes) for time_s, size_bytes in loss.curve),
+    )

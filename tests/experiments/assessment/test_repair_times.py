@@ -1,0 +1,39 @@
+"""The table's time at risk is that of a run with the same loss and the same loads."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.observed import observe
+from feitian_sim.experiments.assessment.repair_times import time_losses
+from feitian_sim.scenario import load
+
+SCENARIO = """
+name: rack-loss
+duration: 27min
+cluster: {racks: 4, machines_per_rack: 2, machine: {disks: 2, disk: {capacity: 30GB}, nic: 10Gbit/s}}
+pangu: {model: batched, request_budget: 15000, dataset: {fill: 50%}, repair: {bandwidth: 2Gbit/s}}
+faults: [{kind: machine-loss, at: 60s, target: {rack: r3, mode: all}}]
+"""
+LOADS = {
+    "closed": "{kind: read, read_size: 64MiB, clients: 12}",
+    "thinking": "{kind: read, read_size: 64MiB, clients: 24, think: 1s}",
+    "small reads": "{kind: read, read_size: 64KiB, clients: 12}",
+    "writes": "{kind: write, file_size: 64MiB, clients: 4, overwrite_after: 100}",
+    "open": "{kind: read, read_size: 64MiB, arrival: {kind: poisson, rate: 8/s}}",
+}
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("name", LOADS)
+def test_the_table_agrees_with_a_run(name: str, tmp_path: Path) -> None:
+    path = tmp_path / "rack-loss.yaml"
+    path.write_text(f"{SCENARIO}load: [{LOADS[name]}]\n")
+    loaded = load(path)
+    (loss,) = time_losses(Design(loaded), "rack", {"r3": 1.0})
+    run_s = observe(loaded, 0, []).record.metrics["pangu.time_at_risk_s"]
+    assert loss.at_risk_s == pytest.approx(run_s, rel=0.03)
+    assert loss.curve[-1] == (loss.at_risk_s, 0.0)
