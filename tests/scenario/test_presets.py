@@ -21,6 +21,12 @@ def test_a_preset_loads_without_warnings_of_its_own_and_says_what_it_leaves_out(
     assert "Not reproduced:" in PRESETS[preset].read_text(encoding="utf-8")
 
 
+@pytest.mark.parametrize("preset", ["ceph", "ceph-nvme", "hdfs", "minio"])
+def test_the_batched_model_does_not_warn_of_the_keys_of_a_preset(preset: str):
+    warnings = load(preset, "pangu.model=batched", "cluster.racks=12").warnings
+    assert [warning.message for warning in warnings if "leaves out" in warning.message] == []
+
+
 def test_a_key_of_the_user_that_has_no_effect_still_gets_its_warning():
     assert any("has no effect" in warning.message for warning in load("ceph", "pangu.coding.rate=1MB/s").warnings)
 

@@ -29,7 +29,7 @@ def simulate_incidents(
         # Even with one disk, a machine is another incident: only a timeout shows its loss.
         if len(losses.units["machine"].names) > 1:
             wanted.add("machine")
-    found = {
+    losses_by_incident = {
         level: time_losses(design, level, losses.choose(level))
         for level, units in losses.units.items()
         if level in wanted and units.names[0]
@@ -37,5 +37,5 @@ def simulate_incidents(
     for text in incidents:
         level, _, pattern = text.partition("=")
         if level in LEVELS and pattern and (name := losses.find_unit(level, pattern)):
-            found[text] = time_losses(design, level, {name: 1.0})
-    return found
+            losses_by_incident[text] = time_losses(design, level, {name: 1.0})
+    return losses_by_incident
