@@ -42,10 +42,11 @@ def report_command(
 
     for directory in directories:
         draw_figures = partial(render, formats=formats or FORMATS, width_in=width_in)
-        _draw(directory, draw_figures if figures_only or formats or width_in else report)
+        draw = draw_figures if figures_only or formats or width_in else report
+        _draw(directory, draw, listed_formats=formats or ("html", "svg"))
 
 
-def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
+def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:
     from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
     from feitian_sim.report.study_figures import no_figure_reason
@@ -54,7 +55,7 @@ def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
     with wrapping_os_errors(folder):
         paths = draw(folder)
     for path in paths:
-        if path.suffix in (".html", ".svg"):
+        if path.suffix.removeprefix(".") in listed_formats:
             click.echo(shown_path(path))
     if reason := no_figure_reason(folder) if paths else "no fact has data for a figure":
         print_message(f"{shown_path(folder)}: no figures: {reason}")

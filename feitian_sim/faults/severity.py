@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from pydantic import GetCoreSchemaHandler, GetJsonSchemaHandler, SerializerFunctionWrapHandler
+from pydantic import BaseModel, GetCoreSchemaHandler, GetJsonSchemaHandler, SerializerFunctionWrapHandler
 from pydantic_core import CoreSchema, core_schema
 
 from feitian_sim.kernel import portable_math
@@ -68,6 +68,17 @@ def _read(value: Any, read: core_schema.ValidatorFunctionWrapHandler) -> Any:
 
 def _write(value: Any, write: SerializerFunctionWrapHandler) -> Any:
     return {_KEY: [write(value.low), write(value.high)]} if isinstance(value, Between) else write(value)
+
+
+def format_severity(fault: BaseModel) -> list[str]:
+    """Return the options that say how severe a fault is, such as ``factor = 20`` or ``delay = 1ms to 5ms``."""
+    names = {name for name, field in type(fault).model_fields.items() if DRAWN in field.metadata}
+    phrases = []
+    for name, value in fault.model_dump(include=names).items():
+        bounds = value[_KEY] if isinstance(value, Mapping) else [value]
+        texts = [f"{bound:g}" if isinstance(bound, float) else str(bound) for bound in bounds]
+        phrases.append(f"{name} = {' to '.join(texts)}")
+    return phrases
 
 
 def highest(value: float) -> float:

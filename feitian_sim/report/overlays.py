@@ -371,7 +371,7 @@ def _draw_latencies(variants: Variants, layout: Layout, is_tail: bool) -> Drawin
     name, title, caption = (
         ("latency-tail", "Tail of the latency", "that took longer than a time; p99 is at 1 %.")
         if is_tail
-        else ("latency-cdf", "Distribution of the latency", "that were answered within a time.")
+        else ("latency-cdf", "Distribution of the latency", "that were answered within a time. The axis ends near p99.")
     )
     texts = name, title, f"Share of each load's requests after the warm-up {caption}{_REQUESTS_NOTE}"
     return _draw_distributions(variants, layout, panels, texts, is_tail=is_tail) if panels else _NO_REQUESTS

@@ -1,6 +1,7 @@
 """Draws the shared parts of time-series figures: the time axis, the numbered triggers and the cuts.
 
-A trigger is a line with its number above the top panel, and is shaded until it ends. Any other cut is a dotted
+A trigger is a line with its number above the top panel, and is shaded until it ends. Overlapping shades would mix
+into colours that no legend has, so triggers that overlap are bars above the top panel. Any other cut is a dotted
 line. In a run with many segments, triggers are only ticks above the top panel, in a row for each frequent kind.
 """
 
@@ -9,12 +10,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import Any, Protocol
 
 import matplotlib.patches
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
-from matplotlib.transforms import ScaledTranslation
+from matplotlib.transforms import ScaledTranslation, Transform
 
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
 from feitian_sim.kernel.incident import Timeline, Trigger
@@ -40,6 +42,7 @@ _NAMED_KINDS = 5
 #: Numbers of triggers that are closer than this share of the axis are written as one label.
 _CROWDED = 0.09
 _TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
+_BAR_COLOURS = (ORANGE, GREEN, PURPLE, BLUE, VERMILLION)
 _CUT = "a state starts or ends"
 
 
@@ -132,12 +135,22 @@ def draw_marks(builder: FigureBuilder, timeline: Timeline, from_s: float, until_
     groups: dict[str, list[Trigger]] = {}
     for trigger in triggers:
         groups.setdefault(trigger.kind + ", to the end" * (trigger.end_s is None), []).append(trigger)
+    windows_s = {
+        trigger.number: (trigger.start_s, min(trigger.end_s, until_s))
+        for trigger in triggers
+        if trigger.end_s is not None and trigger.end_s > trigger.start_s
+    }
+    has_overlap = any(later[0] < earlier[1] for earlier, later in pairwise(sorted(windows_s.values())))
     for index, (kind, alike) in enumerate(groups.items()):
         label = f"{_format_numbers(alike)} {kind}"
         for trigger in alike:
             _draw_cut(builder, trigger.start_s, SOLID)
-            if trigger.end_s is not None and trigger.end_s > trigger.start_s:
-                _shade(builder, label, trigger.start_s, trigger.end_s, WINDOW_FILLS[index % len(WINDOW_FILLS)])
+        own_windows_s = [windows_s[trigger.number] for trigger in alike if trigger.number in windows_s]
+        if has_overlap:
+            _draw_bars(builder, label, own_windows_s, _BAR_COLOURS[index % len(_BAR_COLOURS)])
+        else:
+            for start_s, end_s in own_windows_s:
+                _shade(builder, label, start_s, end_s, WINDOW_FILLS[index % len(WINDOW_FILLS)])
         builder.mark(label, Line2D([], [], color=MARK_GREY, linewidth=0.5))
     _write_numbers(builder, triggers, _CROWDED * (until_s - from_s))
     of_triggers_s = {time_s for trigger in timeline.triggers for time_s in (trigger.start_s, trigger.end_s)}
@@ -184,13 +197,36 @@ def _draw_cut(builder: FigureBuilder, time_s: float, dash: Dash) -> None:
 
 
 def _shade(builder: FigureBuilder, label: str, start_s: float, end_s: float, fill: tuple[str, str]) -> None:
-    """Shade a time window in all panels, translucently, so that it hides no window that it overlaps."""
+    """Shade a time window in all panels, translucently, so that it does not hide the warm-up."""
     colour, hatch = fill
     series_style: dict[str, Any] = {"facecolor": colour, "hatch": hatch, "edgecolor": "#999999", "alpha": 0.55}
     for panel in builder.panels:
         factor = panel.x_scale.factor
         panel.axes.axvspan(start_s / factor, end_s / factor, linewidth=0, zorder=0, **series_style)
     builder.mark(label, matplotlib.patches.Patch(linewidth=0.4, **series_style))
+
+
+def _draw_bars(builder: FigureBuilder, label: str, windows_s: Sequence[tuple[float, float]], colour: str) -> None:
+    """Draw time windows, given in order of their starts, as bars above the top panel. Those that overlap get own rows."""
+    top = builder.panels[0]
+    bar_style: dict[str, Any] = {"color": colour, "linewidth": 2.5, "solid_capstyle": "butt"}
+    ends_s_by_row: dict[int, float] = {}
+    for start_s, end_s in windows_s:
+        row = next((row for row, last_s in ends_s_by_row.items() if last_s <= start_s), builder.mark_rows)
+        ends_s_by_row[row] = end_s
+        x = [start_s / top.x_scale.factor, end_s / top.x_scale.factor]
+        top.axes.plot(x, [1.0, 1.0], transform=_reserve_row(builder, row), clip_on=False, **bar_style)
+        for panel in builder.panels:
+            panel.axes.axvline(end_s / panel.x_scale.factor, color=colour, linewidth=0.5, zorder=2)
+        builder.mark(label, Line2D([], [], **bar_style))
+
+
+def _reserve_row(builder: FigureBuilder, row: int) -> Transform:
+    """Make room for a row above the top panel, and return the transform in which y = 1 is that row."""
+    builder.mark_rows = max(builder.mark_rows, row + 1)
+    axes = builder.panels[0].axes
+    lift = ScaledTranslation(0, (2.5 + MARK_ROW_POINTS * row) / 72, axes.figure.dpi_scale_trans)
+    return axes.get_xaxis_transform() + lift
 
 
 def _draw_ticks(builder: FigureBuilder, triggers: Sequence[Trigger]) -> None:
@@ -210,10 +246,7 @@ def _draw_ticks(builder: FigureBuilder, triggers: Sequence[Trigger]) -> None:
 
 def _above(builder: FigureBuilder, x: list[float], row: int, marker: str, colour: str) -> None:
     """Draw markers in a row above the top panel, outside its data."""
-    builder.mark_rows = max(builder.mark_rows, row + 1)
-    axes = builder.panels[0].axes
-    lift = ScaledTranslation(0, (2.5 + MARK_ROW_POINTS * row) / 72, axes.figure.dpi_scale_trans)
-    axes.plot(
+    builder.panels[0].axes.plot(
         x,
         [1.0] * len(x),
         marker=marker,
@@ -221,6 +254,6 @@ def _above(builder: FigureBuilder, x: list[float], row: int, marker: str, colour
         markeredgewidth=0.4 if marker == "|" else 1.0,
         color=colour,
         linestyle="none",
-        transform=axes.get_xaxis_transform() + lift,
+        transform=_reserve_row(builder, row),
         clip_on=False,
     )

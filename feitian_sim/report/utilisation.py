@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
-from itertools import groupby
 from pathlib import Path
 
 from feitian_sim.experiments.results.usage import FULL, Activity, Usage
@@ -87,10 +86,13 @@ def _format_usage(usage: Usage, utilisation: RunUtilisation) -> tuple[str, str, 
 
 
 def _append_settings(text: str, settings: Iterable[KeyValue]) -> str:
-    """Append settings to a phrase. Neighbours with the same section and origin state these once."""
+    """Append settings to a phrase. Those with the same section and origin state these once."""
+    groups: dict[tuple[str, str], list[str]] = {}
+    for setting in settings:
+        section, _, name = setting.key.rpartition(".")
+        groups.setdefault((section, setting.origin), []).append(f"{name} = {setting.value}")
     phrases = []
-    for (section, origin), group in groupby(settings, lambda setting: (setting.key.rpartition(".")[0], setting.origin)):
-        values = [f"{setting.key.rpartition('.')[2]} = {setting.value}" for setting in group]
+    for (section, origin), values in groups.items():
         mark = f" ({'all ' if len(values) > 1 else ''}{origin})" if origin else ""
         phrases.append(f"{section}.{', '.join(values)}{mark}")
     return f"{text}: {', '.join(phrases)}" if phrases else text

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
+import feitian_sim
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.triggers import list_triggers
@@ -263,3 +264,24 @@ def test_partitions_are_unloaded_for_as_long_as_their_longest_pause():
 
 def test_servers_that_are_declared_dead_at_once_all_count():
     assert len(join_periods("pangu", "server declared dead", Effect.DETECTION, [(5.0, 5.0), (5.0, 5.0)])) == 2
+
+
+@pytest.mark.slow
+def test_a_fault_states_its_severity_and_the_role_of_its_target(tmp_path):
+    window = {"duration": "1s", "target": {"machine": "r1/m0"}}
+    scenario = {
+        "name": "details",
+        "duration": "6s",
+        "cluster": {"racks": 3, "machines_per_rack": 1, "machine": {"disks": 1}},
+        "nuwa": {"servers": 3, "first_leader": {"rack": "r0"}},
+        "faults": [
+            window | {"kind": "disk-slow", "at": "1s", "factor": 20},
+            window | {"kind": "network-delay", "name": "far", "at": "2s", "delay": {"between": ["1ms", "5ms"]}},
+            window | {"kind": "machine-crash", "at": "4s", "target": {"leader": "nuwa.server"}},
+        ],
+    }
+    assert list(feitian_sim.run(scenario, output=tmp_path).triggers["text"]) == [
+        "the fault disk-slow hits r1/m0/d0 for 1 s (factor = 20)",
+        "the fault network-delay hits r1/m0/nic for 1 s (delay = 1ms to 5ms)",
+        "machine r0/m0 crashes and is down for 1 s (leader of nuwa.server)",
+    ]

@@ -104,13 +104,18 @@ def test_hundreds_of_faults_are_one_row_of_ticks(count, numbers, lines):
     assert len(axes.patches) == len(numbers)
 
 
-def test_a_fault_does_not_hide_the_end_of_one_that_it_overlaps():
+@pytest.mark.parametrize("kinds", [("crash", "slow", "delay"), ("crash", "crash", "crash")])
+def test_faults_that_overlap_are_bars_in_rows_of_their_own(kinds):
+    windows_s = [(1.0, 5.0), (2.0, 5.0), (3.0, 4.0)]
     triggers = tuple(
-        Trigger(number=number, effect=Effect.FAULT, kind=kind, text="", start_s=float(number), end_s=number + 2.0)
-        for number, kind in enumerate(("crash", "slow"), start=1)
+        Trigger(number=number, effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
+        for number, (kind, (start_s, end_s)) in enumerate(zip(kinds, windows_s, strict=True), start=1)
     )
     builder = FigureBuilder([1.0])
     axes = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "a").axes
-    draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, 5.0)), 0.0, 5.0)
-    _, upper = axes.patches
-    assert upper.get_facecolor()[3] < 1
+    draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, 6.0)), 0.0, 6.0)
+    bars = [line for line in axes.lines if not line.get_clip_on()]
+    assert [tuple(bar.get_xdata()) for bar in bars] == windows_s
+    assert len({bar.get_transform().transform((0, 1))[1] for bar in bars}) == len(bars)
+    assert len({bar.get_color() for bar in bars}) == len(set(kinds))
+    assert not axes.patches

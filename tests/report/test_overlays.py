@@ -110,9 +110,11 @@ def test_a_wrong_choice_is_explained(swept, name: str, options: dict, message: s
 
 @pytest.mark.rendered
 @pytest.mark.slow
-def test_the_report_has_the_figures_and_the_reasons(swept):
+def test_the_report_has_the_figures_and_the_reasons(swept, capsys):
     invoke(["report", str(swept.directory)])
+    capsys.readouterr()
     invoke(["report", "--format", "pdf", "--width", "3", str(swept.directory)])
+    assert "latency-cdf.pdf" in capsys.readouterr().out
     page = (swept.directory / "report.html").read_text()
     names = re.findall(r'<figure id="figure-([\w-]+)"', page)
     assert names == ["sweep", "latency-throughput", "throughput", "latency", "latency-cdf", "latency-tail"]

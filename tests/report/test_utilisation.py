@@ -6,11 +6,11 @@ from unittest.mock import patch
 
 import pytest
 
-from feitian_sim.experiments.results.utilisation import write_utilisation
+from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisation
 from feitian_sim.experiments.runs import utilisation
 from feitian_sim.kernel.metric import rows
 from feitian_sim.report.model import Priority
-from feitian_sim.report.utilisation import describe_shared_limit, describe_utilisation
+from feitian_sim.report.utilisation import _append_settings, describe_shared_limit, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys, measure
@@ -204,3 +204,10 @@ def test_a_key_shows_only_the_disks_that_servers_have():
     assert _describe_key("cluster.machine.disk.capacity", kinds) == [
         ("cluster.machines[0].machine.disks[0].disk.capacity", "30GB", "")
     ]
+
+
+def test_each_kind_of_machine_is_named_once_for_all_its_settings():
+    settings = [KeyValue(f"{kind}.disk.{key}", "1", "default") for key in ("seek", "cache") for kind in ("new", "old")]
+    assert _append_settings("busy", settings) == (
+        "busy: new.disk.seek = 1, cache = 1 (all default), old.disk.seek = 1, cache = 1 (all default)"
+    )

@@ -120,7 +120,7 @@ def answer_of(
     scenario = loaded.scenario
     lookup = FactLookup(run_folder)
     ended, binned = [(entry.load, entry.kind) for entry in lookup.requests()], lookup.binned()
-    timeline = build_timeline(tables, scenario.used, scenario.cluster.disk_descriptions)
+    timeline = build_timeline(tables, scenario.used, scenario.cluster.disk_descriptions, scenario.faults)
     timeline = withhold_copy_times(timeline, tables, shortfalls)
 
     def find_requests(name: str) -> LoadRequests | None:

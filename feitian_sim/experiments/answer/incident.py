@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.triggers import list_triggers
+from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel.incident import Timeline, divide
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.runtime.subsystem import Subsystem, resolved
@@ -12,12 +13,15 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
 def build_timeline(
-    run: Tables, subsystems: Sequence[Subsystem] = SUBSYSTEMS, descriptions: Mapping[str, str] | None = None
+    run: Tables,
+    subsystems: Sequence[Subsystem] = SUBSYSTEMS,
+    descriptions: Mapping[str, str] | None = None,
+    faults: Sequence[Fault] = (),
 ) -> Timeline:
     """Return the triggers, periods and segments of a run. All its loads share the segments.
 
-    ``descriptions``: by full name, the text for a target of a fault that has one.
+    ``descriptions``: by full name, the text for a target of a fault that has one. ``faults``: those of the scenario.
     """
-    triggers = list_triggers(run, descriptions)
+    triggers = list_triggers(run, descriptions, faults)
     periods = tuple(period for system in subsystems for period in resolved(system.periods)(run))
     return Timeline(triggers=triggers, periods=periods, segments=divide(triggers, periods, run.warmup_s, run.duration_s))

@@ -9,10 +9,13 @@ from math import inf
 from operator import attrgetter
 from types import SimpleNamespace
 
+from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.severity import format_severity
 from feitian_sim.kernel.incident import Effect, Trigger
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime import trigger_times
+from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.runtime.decisions import iterate_facts
 
 #: Instantaneous faults whose end, the replacement, comes later: without a replacement they have no window.
@@ -61,13 +64,16 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     return tuple(windows)
 
 
-def list_triggers(run: Tables, descriptions: Mapping[str, str] | None = None) -> tuple[Trigger, ...]:
+def list_triggers(
+    run: Tables, descriptions: Mapping[str, str] | None = None, faults: Sequence[Fault] = ()
+) -> tuple[Trigger, ...]:
     """Return the triggers in order of their starts. A fault or an operation is one with all its targets at an instant.
 
-    ``descriptions``: by full name, the text for a target of a fault that has one.
+    ``descriptions``: by full name, the text for a target of a fault that has one. ``faults``: those of the scenario,
+    from which a text takes the severity of a fault and the role of its target.
     """
     triggers = [
-        *_list_faults(run, descriptions or {}),
+        *_list_faults(run, descriptions or {}, faults),
         *_list_operations(run),
         *_list_rollouts(run),
         *_list_releases(run),
@@ -95,11 +101,22 @@ def _describe(kind: str, targets: Sequence[str]) -> str:
     return _PHRASES[kind][len(names) > 1].format(subject) if kind in _PHRASES else f"the fault {kind} hits {subject}"
 
 
-def _list_faults(run: Tables, descriptions: Mapping[str, str]) -> Iterator[Trigger]:
+def _list_details(fault: Fault) -> list[str]:
+    """Return what the facts of a fault do not say: the role for which its target was chosen, and its severity."""
+    target = getattr(fault, "target", None)
+    roles = {position: getattr(target, position, None) for position in ("leader", "follower")}
+    return [*(f"{position} of {role}" for position, role in roles.items() if role), *format_severity(fault)]
+
+
+def _list_faults(run: Tables, descriptions: Mapping[str, str], faults: Sequence[Fault]) -> Iterator[Trigger]:
+    details = {
+        fault.name or f"f{position}-{short_kind(getattr(fault, 'kind', type(fault).__name__))}": _list_details(fault)
+        for position, fault in enumerate(faults)
+    }
     injections: defaultdict[tuple[str, str, float], list[Window]] = defaultdict(list)
     for window in fault_windows(run, inf):
         injections[window.fault, window.kind, window.start_s].append(window)
-    for (_, kind, start_s), windows in injections.items():
+    for (name, kind, start_s), windows in injections.items():
         text = _describe(kind, [descriptions.get(window.target, window.target) for window in windows])
         end_s = max(window.end_s for window in windows)
         qualifier = "up to " if any(window.end_s < end_s for window in windows) else ""
@@ -107,6 +124,8 @@ def _list_faults(run: Tables, descriptions: Mapping[str, str]) -> Iterator[Trigg
             text += f" for {qualifier}{format_seconds(end_s - start_s)}"
         elif end_s == inf and kind != "machine-loss":
             text += f" for {qualifier}the rest of the run"
+        if details.get(name):
+            text += f" ({', '.join(details[name])})"
         yield _create_trigger(Effect.FAULT, kind, text, start_s, end_s)
 
 
