@@ -102,9 +102,13 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
             "The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
         )
     elif imported.plan:
+        from feitian_sim.cli.progress import progress_listener
         from feitian_sim.report.today import format_today
 
-        click.echo(format_today(output))
+        with progress_listener(False, lambda step: (0.0, f"today: {step}")) as notify:
+            assert notify is not None
+            risks = format_today(output, notify)
+        click.echo(risks)
     click.echo("\n".join([f"Wrote {', '.join(map(str, paths))}", *imported.account()]))
     click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))} {next_options}".rstrip(), err=True)
     if imported.plan:

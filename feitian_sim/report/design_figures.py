@@ -119,8 +119,8 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
         "recovery",
         "Recovery after a loss",
         "The bytes of the replicas or pieces that are missing, as the mean over the units of a level, without a "
-        "replacement. A line reaches zero with its slowest repair; one that ends above zero has not regained full "
-        "redundancy.",
+        "replacement. On a level with many units, it is the mean of typical ones, so the worst repair can end later: see "
+        "'Every simulated loss'. A line that ends above zero has not regained full redundancy.",
     )
 
 

@@ -13,6 +13,9 @@ from feitian_sim.kernel.phrases import capitalize, format_list, join_words
 from feitian_sim.report.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
 from feitian_sim.report.model import Priority, Row, Section, Table
 
+#: A smaller error is within the rounding of a chance to two digits.
+_VISIBLE_MARGIN_PERCENT = 5
+
 
 def describe_designs(table: DesignTable) -> list[Section]:
     """Return the table with the rows that it has, what limits capacity, the assumptions, and the details.
@@ -147,6 +150,35 @@ def _describe_quorums(table: DesignTable) -> str:
     return capitalize(f"{scope}one more failure can end the quorum of {roles}, as the scenario places the servers.{also}")
 
 
+def _describe_data(table: DesignTable) -> str:
+    """Return how much the designs hold and how full they are; "" if they have the same data and raw capacity.
+
+    Repair times and risks follow the data, not the size of the disks.
+    """
+    first_rooms = {column.name: column.assessments[0].room for column in table.columns if column.assessments}
+    rooms = {name: room for name, room in first_rooms.items() if isinstance(room, Room)}
+    amounts = format_row([room.stored_bytes for room in rooms.values()], "B")
+    fills = [format_quantity(room.fill_ratio, "ratio") for room in rooms.values()]
+    if len(set(amounts)) > 1:
+        held = (f"{amount} with {name} ({fill} full)" for name, amount, fill in zip(rooms, amounts, fills, strict=True))
+        return f"The designs hold different data: {'; '.join(held)}."
+    if len({room.raw_bytes for room in rooms.values()}) < 2:
+        return ""
+    filled = "; ".join(f"{fill} with {name}" for name, fill in zip(rooms, fills, strict=True))
+    return (
+        f"Repairs and losses are for the same data, which fills the disks to {filled}. "
+        f"For equally full disks, add --set pangu.dataset.fill={fills[0].replace(' ', '')}"
+    )
+
+
+def _describe_sampling_error(risks: Iterable[Risk | Missing]) -> str:
+    """Return a sentence, after a space, with the widest margin of some chances; "" if two digits would hide it."""
+    chances = [risk.chance for risk in risks if isinstance(risk, Risk) and risk.chance.value]
+    margins = (max(chance.high - chance.value, chance.value - chance.low) / chance.value for chance in chances)
+    margin_percent = 100 * max(margins, default=0.0)
+    return f" Sampling error: up to {margin_percent:.0f} %." if margin_percent >= _VISIBLE_MARGIN_PERCENT else ""
+
+
 def _tabulate_assumptions(table: DesignTable) -> Table:
     assumptions = table.assumptions
     lines = {}
@@ -154,20 +186,31 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
         lines["service"] = limit
     if _has_row(table, "design.usable_bytes", "design.usd_per_tb_year"):
         lines["usable"] = f"No disk is over {format_quantity(assumptions.fill_limit, 'ratio')} full" + (
-            f", even after any one {name_level(assumptions.reserved_level)} is rebuilt."
+            f", even after any one {name_level(assumptions.reserved_level)}"
+            f"{' or smaller unit' * (assumptions.reserved_level != 'disk')} is rebuilt."
             if assumptions.reserved_level
             else ". No room is reserved, because no loss can be rebuilt."
         )
         today = next((assessment.room for assessment in table.columns[0].assessments), None)
         if isinstance(today, Room):
             lines["usable"] += f" Today's data is {format_quantity(today.stored_bytes, 'B')}."
+    if data := _describe_data(table):
+        lines["data"] = data
+    if _has_row(table, "design.usd_per_tb_year"):
+        lines["cost"] = "Machines, disks and power, at the prices of cluster.costs."
+    # With several layouts, the cells have intervals.
+    sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]
     if _has_row(table, "design.yearly_"):
         source = "From the scenario" if assumptions.has_stated_faults else "Defaults, as the scenario has no fault rates"
         lines["yearly"] = f"{source}: {'; '.join(assumptions.faults)}."
+        lines["yearly"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
     if _has_row(table, "design.outage_", "design.aged_outage_"):
         lines["outage"] = (
             f"Each machine is lost with a chance of {format_quantity(assumptions.outage_loss_ratio, 'ratio')}. "
             "The row is per outage, not per year."
+        )
+        lines["outage"] += _describe_sampling_error(
+            risk for assessment in sampled for risk in (assessment.outage, assessment.aged_outage)
         )
     return _tabulate_lines("Assumptions", lines.items())
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 
 from feitian_sim.experiments.place.today import assess_file
@@ -11,10 +12,13 @@ from feitian_sim.report.model import Report
 from feitian_sim.report.renderers.terminal import format_screen
 
 
-def format_today(path: Path) -> str:
-    """Return what each loss does to the cluster of the scenario at ``path`` and its table, or why that is unknown."""
+def format_today(path: Path, notify: Callable[[str], None]) -> str:
+    """Return what each loss does to the cluster of the scenario at ``path`` and its table, or why that is unknown.
+
+    ``notify`` gets the name of each long step.
+    """
     try:
-        lines, table = assess_file(path)
+        lines, table = assess_file(path, notify)
     except ScenarioError as error:
         return f"Today's risks are unknown: {error}"
     screen = format_screen(Report(title=table.scenario, sections=describe_designs(table)))

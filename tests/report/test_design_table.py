@@ -77,6 +77,30 @@ def test_the_screen_names_too_much_data_and_a_limiting_quorum():
     assert "With b, one more failure can end the quorum of pangu.master" in screen
 
 
+def read_screen(*assessments: Assessment) -> str:
+    table = create_table(dict(zip("ab", assessments, strict=True)))
+    return " ".join(format_screen(describe_assessment(table)).split())
+
+
+def test_the_screen_says_whether_larger_disks_hold_more_data():
+    today = create_assessment()
+    emptier = replace(today, room=replace(today.room, raw_bytes=int(6000e12), fill_ratio=0.1))
+    as_full = replace(today, room=replace(today.room, raw_bytes=int(6000e12), stored_bytes=int(800e12)))
+    assert "40 % with a; 10 % with b. For equally full disks, add --set pangu.dataset.fill=40%" in read_screen(
+        today, emptier
+    )
+    assert "200 TB with a (40 % full); 800 TB with b (40 % full)" in read_screen(today, as_full)
+    assert "40 %" not in read_screen(today, today)
+
+
+def test_the_screen_states_the_sampling_error_and_the_prices():
+    risk = create_risk(1e-6)
+    sampled = create_assessment(yearly=replace(risk, chance=replace(risk.chance, low=0.7e-6, high=1.4e-6)))
+    screen = read_screen(create_assessment(), sampled)
+    assert screen.count("Sampling error") == screen.count("Sampling error: up to 40 %.") == 1
+    assert "cluster.costs" in screen
+
+
 def test_mean_and_worst_times_have_one_unit():
     incidents = {"disk": (create_loss("disk", 0.02),), "rack": (create_loss("rack", 14),)}
     table = create_table({"a": create_assessment(incidents=incidents)})

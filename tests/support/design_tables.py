@@ -67,6 +67,8 @@ def create_assessment(factor: float = 1.0, tolerated: Mapping[str, int] | None =
     room = Room(
         usable_bytes=int(380e12 / factor),
         stored_bytes=int(200e12),
+        raw_bytes=int(1500e12),
+        fill_ratio=0.4,
         usd_per_year=38_000.0,
         usd_per_tb_year=100.0 * factor,
         limited_by=incidents["rack"][0],

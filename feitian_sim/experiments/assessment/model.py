@@ -112,6 +112,9 @@ class Room:
 
     usable_bytes: int
     stored_bytes: int
+    #: The capacity of all disks, and the share of it that ``stored_bytes`` take with their redundancy.
+    raw_bytes: int
+    fill_ratio: float
     usd_per_year: float
     #: ``usd_per_year`` over ``usable_bytes``.
     usd_per_tb_year: float

@@ -102,10 +102,13 @@ def measure_room(design: Design, assumptions: Assumptions) -> Room | Missing:
     if trial.outcome is not RepairOutcome.REPAIRED:
         return _explain_failure(trial.outcome, level)
     cluster = design.loaded.scenario.cluster
-    yearly_usd = usd_per_year(cluster) * (int(fills.capacity_bytes[fills.is_present].sum()) / cluster.capacity_bytes)
+    raw_bytes = int(fills.capacity_bytes[fills.is_present].sum())
+    yearly_usd = usd_per_year(cluster) * (raw_bytes / cluster.capacity_bytes)
     return Room(
         usable_bytes=usable_bytes,
         stored_bytes=design.runs.layout.data_bytes,
+        raw_bytes=raw_bytes,
+        fill_ratio=float(design.runs.layout.used_bytes.sum()) / raw_bytes,
         usd_per_year=yearly_usd,
         usd_per_tb_year=yearly_usd * _TB / usable_bytes,
         limited_by=trial.fullest.loss,

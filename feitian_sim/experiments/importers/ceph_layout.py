@@ -216,7 +216,10 @@ def _fit_fills(buckets: Mapping[int, BucketRecord], pool: MappedPool, disks: Seq
             f"and listed at {fills[worst]:.1%}."
         )
     else:
-        result.assumed.append("One pool stands for all, with upmaps that give each disk its listed fill, to a group.")
+        result.assumed.append(
+            "One pool stands for all. Upmaps give each disk its listed fill, within one placement group. They stay if "
+            "the disks grow, so larger disks are as unevenly filled."
+        )
     return Layout(
         buckets=buckets,
         pools=[fitted.record],

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from feitian_sim.experiments.assessment.assess import assess
@@ -30,10 +30,13 @@ from feitian_sim.scenario.plugins import blaming
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)
 
 
-def assess_file(path: Path) -> tuple[list[str], DesignTable]:
-    """Return the lines on today's risks and the table of a scenario's design. Raises ScenarioError."""
+def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], DesignTable]:
+    """Return the lines on today's risks and the table of a scenario's design. Raises ScenarioError.
+
+    ``notify`` gets the name of each long step.
+    """
     loaded = load(path, lint=False)
-    design = Design(loaded)
+    design = Design(loaded, notify=notify)
     with blaming(tuple(part.own for part in loaded.policies)):
         assumptions = choose_assumptions(design)
         assessment = assess(design, assumptions, SECTIONS)
