@@ -71,9 +71,11 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
         return list(ROLES.items())
     if kind == "metrics":
+        from feitian_sim.scenario.design_rows import DESIGN_ROWS
         from feitian_sim.scenario.metrics import library
 
-        return [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
+        of_runs = [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
+        return [*of_runs, *((row.name, row.unit, row.definition) for row in DESIGN_ROWS.values())]
     if kind == "gauges":
         from feitian_sim.scenario.subsystems import GAUGES
         from feitian_sim.shennong.metric_catalogue import METRICS
@@ -145,7 +147,8 @@ def explain_command(key: str, as_json: bool) -> None:
         found = _found(key)
     except ScenarioError as error:
         # A dotted path was meant as a key, and an old name has an exact answer.
-        if "." in key or " was renamed to " in str(error) or not _print_matches(key, as_json):
+        is_path = "." in key.rstrip(".*") and " " not in key
+        if is_path or " was renamed to " in str(error) or not _print_matches(key, as_json):
             raise
         return
     if as_json:

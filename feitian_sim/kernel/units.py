@@ -226,7 +226,7 @@ def _whole(value: Decimal, text: str, unit: str) -> int:
 #: Common units of each kind of quantity. Advice names several, since a bare number does not say which was meant.
 _COMMON_UNITS = {
     "time": ("us", "ms", "s", "m", "h"),
-    "size": ("B", "KiB", "MiB", "GiB", "TiB"),
+    "size": ("B", "KiB", "MiB", "GiB", "GB", "TB"),
     "bandwidth": ("MB/s", "Mbit/s", "Gbit/s"),
     "rate": ("/s", "/h", "%/year"),
 }

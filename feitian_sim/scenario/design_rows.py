@@ -55,7 +55,8 @@ def _list_rows() -> Iterator[DesignRow]:
         unit="B",
         better="higher",
         definition="The user data at which no disk exceeds the fill limit, before or after the repair of any one unit "
-        "of the reserved level, without a replacement. That level is the largest that today's design can rebuild.",
+        "of the reserved level or a smaller one, without a replacement. That level is the largest that today's design "
+        "can rebuild.",
     )
     yield DesignRow(
         name="design.usd_per_tb_year",

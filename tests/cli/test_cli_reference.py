@@ -118,3 +118,16 @@ def test_the_doctor_checks_everything(tmp_path: Path, capsys: pytest.CaptureFixt
 
 def test_the_doctor_rejects_an_unwritable_folder(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["doctor", "-o", "/proc/results"]) == ExitCode.REJECTED
+
+
+@pytest.mark.slow
+def test_the_list_of_metrics_has_the_rows_of_the_table_of_designs(capsys: pytest.CaptureFixture[str]) -> None:
+    units = {row["name"]: row["unit"] for row in _document(["list", "metrics"], capsys)["metrics"]}
+    assert units["design.usable_bytes"] == "B"
+    assert units["design.read_p99_repair_s"] == "s"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("query", ["design. p99", "design.*", "design."])
+def test_a_prefix_or_several_words_are_searched_for_despite_a_dot(query: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert "design.read_p99_repair_s" in [match["name"] for match in _document(["explain", query], capsys)["matches"]]

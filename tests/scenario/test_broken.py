@@ -176,6 +176,17 @@ def test_a_broken_scenario_gets_one_problem_at_its_place(old: str, new: str, phr
     assert str(problem).startswith(f"s.yaml:{place[0]}:{place[1]}: ")
 
 
+def test_a_missing_key_comes_with_a_line_to_copy() -> None:
+    text = "".join(line for line in GOOD.splitlines(keepends=True) if not line.startswith("duration:"))
+    with pytest.raises(ScenarioProblems, match=r"'duration' is missing: .* For example, duration: 2h"):
+        load_text(text)
+
+
+def test_a_size_without_a_unit_is_offered_the_units_in_which_disks_are_sold() -> None:
+    with pytest.raises(ScenarioProblems, match="20GB or 20TB"):
+        load_text(GOOD.replace("bytes: 1TB", "bytes: 20"))
+
+
 def test_a_place_that_does_not_exist_is_found_beside_wrong_values_elsewhere() -> None:
     text = GOOD.replace("{rack: r3}", "{rack: r9}").replace("bytes: 1TB", "bytes: 1T")
     with pytest.raises(ScenarioProblems) as caught:

@@ -97,7 +97,7 @@ def _optimise(
     tied = [name for name in tied if not isinstance(values[name], AtLeast)]
     value = format_quantity(values[best], objective.unit)
     superlative = "lowest" if is_lower else "highest"
-    reason = f"{best} has the {superlative} {objective.label} ({value}){scope}"
+    reason = f"{best if tied else 'it'} has the {superlative} {objective.label} ({value}){scope}"
     sentences = [f"Choose {join_words([best, *tied], 'or')}: {reason}."]
     if tied:
         sentences.append(f"The runs do not separate it from {join_words(tied)}.")

@@ -142,7 +142,11 @@ def _missing(place: Place) -> str:
 
 def _meaning(place: Place, key: str) -> str | None:
     fields = [field_names(branch.model).get(key) for branch in place.parents if branch.model]
-    return next((field.description for field in fields if field and field.description), None)
+    field = next((field for field in fields if field and field.description), None)
+    if field is None:
+        return None
+    example = next((example for example in field.examples or () if isinstance(example, str | int | float)), None)
+    return field.description if example is None else f"{field.description} For example, {key}: {example}"
 
 
 def _kinds(place: Place) -> list[str]:

@@ -206,7 +206,7 @@ def test_the_objective_chooses_among_those_that_meet_the_expectations() -> None:
     document = build_document(replace(compared, objective=PRICE), {})
     assert document["recommended"] == ["fair"]
     assert document["answer"][:2] == [
-        "Choose fair: fair has the lowest price (20 USD) of those that meet the expectations.",
+        "Choose fair: it has the lowest price (20 USD) of those that meet the expectations.",
         f"cheap misses {P99} < 200ms: it has 300 ms, and fails in 1 of 3 runs.",
     ]
     assert build_document(compared, {})["answer"][0] == "safe and fair meet the expectations."
@@ -218,7 +218,9 @@ def test_the_objective_chooses_among_those_that_meet_the_expectations() -> None:
 
 def test_an_objective_does_not_choose_by_chance() -> None:
     compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (11, 11, 13)}, "c": {PRICE: (9, 12, 11)}})
-    assert build_document(replace(compared, objective=PRICE), {})["recommended"] == ["c", "b"]
+    document = build_document(replace(compared, objective=PRICE), {})
+    assert document["recommended"] == ["c", "b"]
+    assert document["answer"][0].startswith("Choose c or b: c has the lowest")
 
 
 def test_a_loss_comes_before_the_choice() -> None:
