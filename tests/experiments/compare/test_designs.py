@@ -11,7 +11,15 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Missing, RepairOutcome, Risk, UnitLoss
+from feitian_sim.experiments.assessment.model import (
+    CONSEQUENCES,
+    Assessment,
+    Assumptions,
+    Missing,
+    RepairOutcome,
+    Risk,
+    UnitLoss,
+)
 from feitian_sim.experiments.assessment.rows import list_cells, list_rows
 from feitian_sim.experiments.assessment.table import Column, DesignTable, dump_table, read_table
 from feitian_sim.experiments.compare.design_choice import choose_design
@@ -85,7 +93,7 @@ def test_a_failed_repair_meets_no_requirement_and_wins_no_objective(outcome: Rep
     designs = {"broken": [_create_layout(_lose_rack(1, outcome=outcome))], "slow": [_create_layout(_lose_rack(50))]}
     table = _choose(designs, "design.worst_fill_ratio < 90%")
     assert table.chosen == ("slow",)
-    assert table.columns[0].missed[0].endswith(f"({outcome})")
+    assert table.columns[0].missed[0].endswith(f": {CONSEQUENCES[outcome]}")
     assert _choose(designs, objective="design.rack_at_risk_s").chosen == ("slow",)
     assert not _choose(designs).chosen
 
