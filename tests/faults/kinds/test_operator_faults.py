@@ -40,8 +40,8 @@ def test_a_slow_process_computes_k_times_as_long_and_its_neighbour_as_before() -
     computing = Computing()
     harness = Harness(slow("1050ms", "2s", 4), boot=computing).until(4.02)
     mine, other = computing.lengths[harness.first.name], computing.lengths[harness.neighbour.name]
-    # Ten jobs and the one in flight at full speed until 1.1 s; five of 400 ms, the last started at 2.7 s; then as before.
-    assert mine == [100] * 11 + [400] * 5 + [100] * 9
+    # The fault starts in the middle of one job and ends in the middle of another: each takes 50 + 4 x 50 ms.
+    assert mine == [100] * 10 + [250] + [400] * 4 + [250] + [100] * 9
     assert other == [100] * 40
 
 
