@@ -27,7 +27,15 @@ from matplotlib.font_manager import FontProperties
 from matplotlib.lines import Line2D
 from matplotlib.text import Text
 from matplotlib.textpath import text_to_path
-from matplotlib.ticker import FixedLocator, FuncFormatter, LogFormatterSciNotation, LogLocator, MaxNLocator, NullFormatter
+from matplotlib.ticker import (
+    FixedLocator,
+    FuncFormatter,
+    LogFormatterSciNotation,
+    LogLocator,
+    MaxNLocator,
+    NullFormatter,
+    ScalarFormatter,
+)
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel import ScenarioError
@@ -278,6 +286,12 @@ class Panel:
             if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
                 line.set_clip_on(False)
 
+    def abbreviate_millions(self) -> None:
+        """Write 1.5M on the ticks of a linear y axis. Otherwise a factor would stand above it, where the legend is."""
+        axis = self.axes.yaxis
+        if isinstance(axis.get_major_formatter(), ScalarFormatter) and max(np.abs(axis.get_view_interval())) >= 1e6:
+            axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+
     def make_single_curve_solid(self) -> None:
         """Remove the dashes of the only curve and of its fault-free baseline: there is nothing to tell apart."""
         lines = [curve for curve in self.curves if curve.get_linestyle() != "None"]
@@ -411,6 +425,7 @@ class FigureBuilder:
                 if not any(curve.get_label() in self._marks for curve in panel.curves):
                     panel.make_single_curve_solid()
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
+                panel.abbreviate_millions()
             for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
                 _keep_labels_literal(axes)
             marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0

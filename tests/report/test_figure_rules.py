@@ -83,3 +83,12 @@ def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], 
 
 def test_every_figure_has_one_subject() -> None:
     assert sorted(name for names in SUBJECTS.values() for name in names) == sorted(FIGURES)
+
+
+def test_millions_are_written_on_the_ticks_and_not_under_the_legend() -> None:
+    builder = FigureBuilder([1.5])
+    panel = builder.panel("chunks", Scale(1.0, ""), Scale(1.0, ""), "chunks")
+    panel.axes.plot([0, 1], [0, 1.7e6])
+    axis = builder.finish("recovery", "Recovery", "").axes[0].yaxis
+    assert "1.5M" in [label.get_text() for label in axis.get_ticklabels()]
+    assert axis.get_major_formatter().get_offset() == ""
