@@ -98,5 +98,7 @@ check:
     pangu.redundancy: [null, null, replicas-2, replicas-4, rs-2-2]
     pangu.rebalance_defaults.bandwidth: [null, 100MB/s]
     cluster.sharing.background: [1, 4]
+    cluster.sharing.classes: [true, false]
+    cluster.sharing.disk_quantum: [1280KiB, 4MiB]
     cluster.network.kind: [tree, tree, tree, fat-tree]
     cluster.network.stall_timeout: [1s, 500ms]
