@@ -6,6 +6,7 @@ No wall-clock time is recorded, so that outputs change when the simulation does 
 from __future__ import annotations
 
 import re
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,8 @@ FOLDER = REPOSITORY / "notebooks"
 PATHS = sorted(FOLDER.glob("*.ipynb"))
 #: Python prints a warning between the cell's temporary file and its line of code.
 _WARNING = re.compile(r"(?m)^\S+\.py:\d+: (\w+Warning: .*\n)  .*\n")
+#: The last line of displayed results names their folder.
+_TEMPORARY_FOLDER = re.compile(rf", in {re.escape(tempfile.gettempdir())}/[\w./-]+")
 
 
 def executed(path: Path) -> Any:
@@ -33,6 +36,8 @@ def executed(path: Path) -> Any:
             for output in cell.outputs:
                 if output.get("name") == "stderr":
                     output.text = _WARNING.sub(r"\1", output.text)
+                for kind in {"text/plain", "text/html"} & output.get("data", {}).keys():
+                    output.data[kind] = _TEMPORARY_FOLDER.sub("", output.data[kind])
     return notebook
 
 
