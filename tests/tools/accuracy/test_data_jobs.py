@@ -27,7 +27,8 @@ def create_trial(*loads: Node, racks: int = 4, disks: int = 1, faults: tuple[Nod
             "sample_every": "30s",
             "cluster": {"racks": racks, "machines_per_rack": 1, "machine": {"disks": disks}},
             "pangu": {"dataset": {"bytes": "4GiB", "file_size": "512MiB"}, "heartbeat": {"timeout": "10s"}},
-            "fuxi": {"jobs": {"shuffle": {"page_cache": False}}},
+            # Fuxi knows of a loss before the reducers start. Otherwise chance decides how many wait on that machine.
+            "fuxi": {"jobs": {"shuffle": {"page_cache": False}}, "heartbeat": {"every": "500ms", "timeout": "2s"}},
             "load": loads,
             "faults": faults,
         }
