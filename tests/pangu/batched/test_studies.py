@@ -76,7 +76,7 @@ def test_both_models_give_the_same_survey(seed, placement, redundancy):
     pangu = {"placement": policy, "redundancy": redundancy, "survey": {"bursts": [4]}}
     more = {"seed": seed, "cluster": draw_cluster(random), "duration": "2s", "sample_every": "1s"}
     expected = surveyed(loaded({**pangu, "model": "explicit"}, **more))
-    assert expected[0]["chunks"] == [1400]
+    assert expected[0]["copysets"][0] > 0
     assert surveyed(loaded(pangu, **more)) == expected
 
 
