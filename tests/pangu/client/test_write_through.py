@@ -37,8 +37,9 @@ def test_a_single_write_takes_one_access_and_a_flush_takes_none():
 @pytest.mark.slow
 @pytest.mark.parametrize("settings", [(), (NONVOLATILE, "cluster.machine.disk.cache=256KiB")])
 def test_three_replicas_on_three_disks_take_the_iops_of_one(settings: tuple[str, ...]):
-    rate = run("load[0].clients=64", *settings).metrics["pangu.goodput_per_s"]
-    assert rate == pytest.approx(1 / (SEEK_S / 2 + TRANSFER_S), rel=0.05)
+    # A full cache admits writes in bursts, so the window holds many of them.
+    rate = run("load[0].clients=64", "duration=17s", *settings).metrics["pangu.goodput_per_s"]
+    assert rate == pytest.approx(1 / (SEEK_S / 2 + TRANSFER_S), rel=0.02)
 
 
 @pytest.mark.parametrize(("via_primary", "round_trips"), [("true", 5 / 3), ("false", 1)])
