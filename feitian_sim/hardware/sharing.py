@@ -318,7 +318,7 @@ class SharedNetworkLink(SharedLink):
         SharedLink.leave(self, slot, sent_bytes)
 
     def restart(self, now_ns: int) -> None:
-        """Start metering anew, as after a change of the capacity or of a moving transfer's path."""
+        """Restart metering, as after a change of the capacity or of a moving transfer's path."""
         self.is_metered = self._is_new = True
         self._settled_ns, self._excess_bytes, self._message_bytes = now_ns, 0.0, 0
         self._offset_bytes = -self._engine.sum_progress(self._list_crossings()) if self.flows else 0.0

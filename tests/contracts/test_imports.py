@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from graphlib import TopologicalSorter
 
 import grimp
+import networkx as nx
 import pytest
 
 #: Modules outside ``services/`` that may import a tenant service, beside ``testing/``.
@@ -37,12 +37,10 @@ def test_only_the_tables_import_a_tenant_service(imports: list[tuple[str, str]])
 
 
 def test_experiments_has_no_cycle_of_imports(imports: list[tuple[str, str]]) -> None:
-    modules: TopologicalSorter[str] = TopologicalSorter()
-    for importer, imported in imports:
-        if importer.startswith("experiments"):
-            modules.add(importer, imported)
-    # Raises CycleError with the modules of a cycle.
-    modules.prepare()
+    edges = [(importer, imported) for importer, imported in imports if importer.startswith("experiments")]
+    assert edges
+    groups = nx.strongly_connected_components(nx.DiGraph(edges))
+    assert [sorted(modules) for modules in groups if len(modules) > 1] == []
 
 
 def test_invariants_share_no_code_with_what_they_check(imports: list[tuple[str, str]]) -> None:

@@ -88,7 +88,7 @@ def rescale_links(traffic: Traffic, ratios: Floats, added_ns: Floats) -> None:
             _limit_to_disks(traffic, leg)
         for position in range(leg.disk_count):
             if ratios[traffic.disks[traffic.leg_disks[number, position]].read_link] != 1.0:
-                # The bound on its stalls starts anew, as in the explicit model.
+                # The bound on its stalls restarts, as in the explicit model.
                 leg.stall_at_ns = now_ns
                 leg.stall_credit_ns = 0
                 leg.stall_pending_ns = 0
