@@ -41,6 +41,7 @@ from feitian_sim.hardware.turns import (
     NOT_LEFT_NS,
     compute_wait,
     grant_stall,
+    limit_segment_bytes,
     read_bulk_clock_ns,
     rescale_time,
     rescale_turns,
@@ -103,8 +104,9 @@ class SharingConfig(StrictModel):
         default="64KiB",
         validate_default=True,
         gt=0,
-        description="Bytes of a bulk transfer that a NIC sends without interruption, in size units; default "
-        "64KiB. Source: the largest segment that Linux hands to a NIC (GSO_MAX_SIZE).",
+        description="The most bytes of a bulk transfer that a NIC sends without interruption, in size units; a slow link "
+        "sends only 1 ms of its rate, but at least 2,896 bytes; default 64KiB. Source: the segments that Linux hands to "
+        "a NIC (GSO_MAX_SIZE, tcp_tso_autosize).",
     )
 
     def weight(self, traffic_class: TrafficClass) -> float:
@@ -256,7 +258,10 @@ class SharedLink:
             piece_bytes: float = self._piece_bytes
             for slot, size_bytes in self._short.items():
                 piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)
-            self.piece_ns = max(1, int(piece_bytes / capacity * SECOND))
+            self.piece_ns = max(1, int(self._limit_piece_bytes(piece_bytes, capacity) / capacity * SECOND))
+
+    def _limit_piece_bytes(self, piece_bytes: float, capacity: float) -> float:
+        return piece_bytes
 
     def _take(self, taken_ns: int, weight: float, resume_ns: int) -> None:
         """Stall the bulk transfers for the time that small requests took beyond the link's idle time."""
@@ -283,10 +288,10 @@ class SharedNetworkLink(SharedLink):
     Messages are too many to be charged one by one, and a short transfer can come and go during one of them. So a token
     bucket compares the bytes of both with the capacity, after each piece's worth of messages. Any excess is taken back
     from the transfers, down to the share of their classes, and the next messages wait for the rest. The bucket reads the
-    transfers' actual progress, so a stall on one link counts on all others.
+    transfers' actual progress, so a stall on one link counts on all others. It compares after each burst's worth of
+    messages if that is less than a piece.
 
-    On a slow link a piece takes longer than the burst that the bucket allows. A link between switches then compares after
-    each burst's worth of messages. A NIC does not, so it can be ahead of its capacity by a piece.
+    Pieces are TCP segments, which are smaller on a slow link (:func:`.turns.limit_segment_bytes`).
     """
 
     __slots__ = ("_excess_bytes", "_is_new", "_message_bytes", "_offset_bytes", "_repeated", "_settled_ns", "is_metered")
@@ -340,10 +345,10 @@ class SharedNetworkLink(SharedLink):
             return 0
         return self.predict_wait_ns(arrival_ns, start_ns)
 
-    def charge(self, size_bytes: int, now_ns: int, capacity: float, *, is_nic: bool) -> int:
+    def charge(self, size_bytes: int, now_ns: int, capacity: float) -> int:
         """Record a message that has crossed at ``capacity`` (bytes per second); return the next one's wait, in ns."""
         self._message_bytes += size_bytes
-        is_due = self._message_bytes >= self._piece_bytes or (not is_nic and self._message_bytes >= capacity * _BURST_S)
+        is_due = self._message_bytes >= self._piece_bytes or self._message_bytes >= capacity * _BURST_S
         if not is_due or not capacity:
             return 0
         engine, room_bytes = self._engine, capacity * (now_ns - self._settled_ns) / SECOND
@@ -371,3 +376,6 @@ class SharedNetworkLink(SharedLink):
 
     def _list_crossings(self) -> Iterable[int]:
         return chain(self.flows, self._repeated)
+
+    def _limit_piece_bytes(self, piece_bytes: float, capacity: float) -> float:
+        return limit_segment_bytes(piece_bytes, capacity / SECOND)

@@ -15,6 +15,9 @@ FULL = 0.999
 NOT_LEFT_NS = -(1 << 62)
 #: The longest time that a slowdown can make of another: 36 years. Sums of such times fit into 64 bits.
 _MAX_STRETCHED_NS = float(1 << 60)
+#: Linux sizes a TCP segment for about a millisecond at its rate, and to at least two packets (``tcp_tso_autosize``).
+_SEGMENT_NS = 1_000_000
+_MIN_SEGMENT_BYTES = 2 * 1448
 
 
 class TurnState(Protocol):
@@ -52,6 +55,12 @@ class StallState(Protocol):
     stall_pending_ns: int
     #: The largest buffer on the links that have stalled it.
     stall_buffer_ns: int
+
+
+@inlined
+def limit_segment_bytes(piece_bytes: float, bytes_per_ns: float) -> float:
+    """Return the size of a piece on a network link of that capacity: ``piece_bytes``, or less if the link is slow."""
+    return min(float(piece_bytes), max(float(_MIN_SEGMENT_BYTES), bytes_per_ns * _SEGMENT_NS))
 
 
 @inlined

@@ -51,10 +51,19 @@ def _facts(text: str, kind: str) -> list[Any]:
 # Hardware and Pangu
 
 
-@pytest.mark.parametrize("quantum_kb", [16, 256])
-def test_a_message_waits_for_half_a_nic_quantum(sim: Simulation, quantum_kb: int):
+@pytest.mark.parametrize(
+    ("nic", "quantum_kb", "wait_us"),
+    [
+        ("1Gbit/s", 16, 64),
+        ("10Gbit/s", 256, 102.4),
+        # A segment holds a millisecond of the link's rate, and at least two packets of 1,448 bytes.
+        ("100Mbit/s", 64, 500),
+        ("8Mbit/s", 64, 1448),
+    ],
+)
+def test_a_message_waits_for_half_a_nic_quantum(sim: Simulation, nic: str, quantum_kb: int, wait_us: float):
     """At 1 Gbit/s a kB takes 8 us."""
-    cluster = {"racks": 1, "machines_per_rack": 3, "machine": {"nic": "1Gbit/s"}}
+    cluster = {"racks": 1, "machines_per_rack": 3, "machine": {"nic": nic}}
     center = DataCenter(sim, ClusterConfig.model_validate({**cluster, "sharing": {"nic_quantum": f"{quantum_kb}kB"}}))
     network, (source, target, other) = center.network, center.machines
     idle_ns, waits_ns = network.message_latency_ns(source, other, 100), list[int]()
@@ -62,7 +71,7 @@ def test_a_message_waits_for_half_a_nic_quantum(sim: Simulation, quantum_kb: int
     for at_ns in np.random.default_rng(1).integers(SECOND, 20 * SECOND, 1000).tolist():
         sim.call_at(at_ns, network.send, source, other, 100, None, lambda at_ns=at_ns: waits_ns.append(sim.now - at_ns))
     sim.run(until=21 * SECOND)
-    assert np.mean(waits_ns) - idle_ns == pytest.approx(4 * quantum_kb * MICROSECOND, rel=0.1)
+    assert np.mean(waits_ns) - idle_ns == pytest.approx(wait_us * MICROSECOND, rel=0.1)
 
 
 def test_snapshot_bytes_per_chunk_sizes_the_masters_snapshot():

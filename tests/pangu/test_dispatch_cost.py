@@ -136,12 +136,12 @@ faults:
 
 
 def test_the_messages_of_a_backfill_wait_for_other_backfills():
-    """A quantum of 64 KiB takes 66 ms, and a copy 362 ms. Batched backfills without these waits are too fast."""
+    """A segment takes 1 ms, and a copy 5.8 ms. Batched backfills without these waits are too fast."""
     metric = "pangu.restore_after_detection_s"
-    explicit_s = measure(SLOW_LINKS, "explicit")[metric]
-    batched_s = measure(SLOW_LINKS, "batched")[metric]
-    assert batched_s == pytest.approx(explicit_s, rel=0.06)
-    assert batched_s > 1.06 * measure(SLOW_LINKS, "batched", "cluster.sharing.nic_quantum=1KiB")[metric]
+    short_copies = "cluster.machine.nic=500Mbit/s", "pangu.repair.dispatch_cost=1600us", "duration=20s"
+    explicit_s = measure(SLOW_LINKS, "explicit", *short_copies)[metric]
+    assert measure(SLOW_LINKS, "batched", *short_copies)[metric] == pytest.approx(explicit_s, rel=0.06)
+    assert measure(SLOW_LINKS, "batched", *short_copies, "cluster.sharing.nic_quantum=1KiB")[metric] < 0.94 * explicit_s
 
 
 def test_the_messages_of_a_single_backfill_do_not_wait():

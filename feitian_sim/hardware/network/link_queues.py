@@ -175,7 +175,7 @@ class LinkQueues:
         """Charge a served message to the link's flows, and keep the link free for as long as it owes them."""
         shared, now_ns = self._shared.get(link), self._sim.now
         if shared is not None and shared.is_metered:
-            wait_ns = shared.charge(size_bytes, now_ns, self._capacities[link], is_nic=self._classes[link] == NIC)
+            wait_ns = shared.charge(size_bytes, now_ns, self._capacities[link])
             if wait_ns:
                 self._block(link, now_ns + wait_ns)
 

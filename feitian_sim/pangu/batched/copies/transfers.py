@@ -13,6 +13,7 @@ from __future__ import annotations
 import math
 
 from feitian_sim.hardware.disk.timing import weigh_stream
+from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.copies.shares import (
@@ -348,7 +349,8 @@ def _estimate_link_wait_ns(copies: Copies, copy: Copy, link_number: int) -> int:
     serve_link(link, copies.legs, copy.transfer_start_ns)
     if not link.leg_count or link.capacity <= 0:
         return 0
-    return compute_duration_ns(min(copies.settings.quantum_bytes, copy.written_bytes // copy.weight) / 2, link.capacity)
+    piece_bytes = min(copies.settings.quantum_bytes, copy.written_bytes // copy.weight)
+    return compute_duration_ns(limit_segment_bytes(piece_bytes, link.capacity) / 2, link.capacity)
 
 
 def _estimate_call_wait_ns(copies: Copies, copy: Copy, caller: int, callee: int) -> int:

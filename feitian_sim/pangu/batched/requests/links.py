@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
 from feitian_sim.hardware.turns import FULL as SATURATED
+from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel.compiled import compiled, inlined, unsigned
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.batched.requests.state import (
@@ -139,7 +140,8 @@ def can_wait(traffic: Traffic, behind: int, has_waited: bool, link: Link) -> boo
 @inlined
 def mean_piece_bytes(settings: Settings, link: Link) -> float:
     """Return the size of the pieces on a busy link of the network, weighted by rate."""
-    return (link.piece_rate + link.copy_rate * settings.link_piece_bytes) / (link.rate + link.copy_rate)
+    piece_bytes = (link.piece_rate + link.copy_rate * settings.link_piece_bytes) / (link.rate + link.copy_rate)
+    return limit_segment_bytes(piece_bytes, link.capacity)
 
 
 @inlined

@@ -14,6 +14,7 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.disk.timing import weigh_stream
+from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
@@ -95,9 +96,9 @@ class MeanLoad:
         # By link: the mean rest of a piece that a NIC is sending.
         self._residual_ns = np.zeros(count)
         if self._network.sharing:
-            self._residual_ns[copies.nic_links] = (
-                self._network.sharing.nic_quantum / 2 * SECOND / capacity[copies.nic_links]
-            )
+            for link in copies.nic_links.ravel().tolist():
+                segment_bytes = limit_segment_bytes(self._network.sharing.nic_quantum, capacity[link] / SECOND)
+                self._residual_ns[link] = segment_bytes / 2 * SECOND / capacity[link]
         cell.scheduler.copies = copies._replace(clients=clients)
         # Decaying sums by link: its work, and the work and the requests of the whole cluster in the same windows.
         self._work = np.zeros((len(WORK_ROWS), count))
