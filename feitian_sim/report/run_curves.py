@@ -177,7 +177,7 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
         curves.request_rates[load] = trace_rate(requests, requests.count_rejections_as_failures().answered, own)
         if _OPERATION in kinds or not kinds:
             curves.byte_rates[load] = _trace_bytes(run, load)
-        if (stats := measure_after_warmup(requests)) is not None:
+        if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
             curves.achieved_per_s[load] = stats.rate_per_s
         if count > 1:
             _add_latencies(curves, run, load, requests)

@@ -60,6 +60,16 @@ def test_distributions_pass_through_the_table_with_its_intervals(swept):
     assert [slow[2], fast[2]] == pytest.approx([10, 40], rel=0.1)
 
 
+@pytest.mark.slow
+def test_the_throughput_beside_a_latency_leaves_out_the_warm_up(tmp_path: Path):
+    """The only server is down for 8 s of the warm-up of 10 s. Over the whole run, it answers 40 % less."""
+    crash = {"kind": "machine-crash", "at": "1s", "duration": "8s", "target": {"machine": "r0/m0"}}
+    scenario = QUEUE | {"duration": "20s", "warmup": "10s", "faults": [crash]}
+    table = feitian_sim.sweep(scenario, {"load[0].arrival.rate": ["20/s", "40/s"]}, output=tmp_path)
+    slow, fast = feitian_sim.load(table.attrs["directory"]).plot("latency-throughput", panels="users p99").rows
+    assert [slow[2], fast[2]] == pytest.approx([20, 40], rel=0.15)
+
+
 def test_labels_have_names_and_units(swept):
     drawing = swept.plot("throughput", 3.3)
     (axes,) = drawing.axes

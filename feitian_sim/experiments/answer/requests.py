@@ -32,9 +32,9 @@ def collect_loads(
             yield load, own, requests
 
 
-def measure_after_warmup(requests: LoadRequests) -> WindowStats | None:
-    """Return a load's statistics from the end of the warm-up on; None if it was not active then."""
-    segments = divide((), (), requests.tables.warmup_s, requests.tables.duration_s)
+def measure_after_warmup(requests: LoadRequests, warmup_s: float) -> WindowStats | None:
+    """Return the statistics of a load of :func:`collect_loads` from ``warmup_s`` on; None if it was not active then."""
+    segments = divide((), (), warmup_s, requests.tables.duration_s)
     return measure(requests, segments, [range(len(segments))])[0]
 
 
