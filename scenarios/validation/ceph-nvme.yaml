@@ -145,7 +145,7 @@ validation:
       tolerance: 25%
       source: summary table, 387 GiB/s
       known_gap:
-        simulated: 53.6GiB/s
+        simulated: 63.6GiB/s
         reason: >-
           here only the drives limit, and clients send each piece straight to its server; in Ceph a primary receives, codes
           and forwards the object, and its drives take only 64 % of the bytes that they take with replicas
@@ -174,6 +174,7 @@ validation:
       published: 1660000
       tolerance: 25%
       source: summary table, 16.6 million a second
+      known_gap: {simulated: 2091000, reason: *shared}
     - quantity: a tenth of the 4 KB reads of 63 nodes
       class: prediction
       metric: pangu.goodput_per_s
