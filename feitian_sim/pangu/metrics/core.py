@@ -333,7 +333,8 @@ METRICS: tuple[Metric, ...] = (
             "s",
             f"pangu.{_named(op)}_latency_s of the operations that started during a repair: from each detection of a "
             "loss, plus pangu.repair.delay, to the end of its last copy (pangu.repair) or of the run. An operation that "
-            "was open when a fault or another trigger began counts as if it had started then.",
+            "was open when a fault or another trigger began counts as if it had started then. If one began during the "
+            "warm-up, the operations of the warm-up count too, as in the table of segments.",
             _of_clients(partial(repair_latency_s, op)),
             label=f"{op.replace('-', ' ')} latency under repair",
             category="duration",

@@ -387,11 +387,12 @@ def _check_latency_overlays(tables: Tables, overlays: Overlays, own: pd.DataFram
 
 def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[Finding]:
     tables = result.tables
-    for figure, metric in (
-        ("completion", "fuxi.job_completion_s"),
-        ("recovery-curves", "pangu.chunk_repair_after_detection_s"),
+    # A single job has no distribution.
+    for figure, metric, min_count in (
+        ("completion", "fuxi.job_completion_s", 2),
+        ("recovery-curves", "pangu.chunk_repair_after_detection_s", 1),
     ):
-        if result.metrics.get(f"{metric}.count") and not overlays[figure]:
+        if result.metrics.get(f"{metric}.count", 0) >= min_count and not overlays[figure]:
             yield f"the {figure} overlay is missing", metric
         for series, _ in overlays[figure].values():
             yield from _check_percentiles(figure, series, metric, result)

@@ -27,6 +27,7 @@ _WHOLE_RUN = re.compile(
     r"|ecs\.migration.*|fuxi\.(machine_drain|makespan|partition_pause)_s|nuwa\.(server_replacement|session_expiry)_s"
     r"|pangu\.(balancing|\w*detection|critical_group|\w*move|drain|hot_copy|master_recovery|time_at_risk)_s"
     r"|pangu\.(repair_(bytes_per_s|limit_.*|amplification_ratio)|(balance|drain)_bytes_per_s|risk_limit_.*)"
+    r"|pangu\.repair_\w+_latency_s"
     # The state at the start or at the end, and its extremes.
     r"|hardware\.disk_use.*|ecs\.packing_.*|oss\.stored_ratio"
     r"|pangu\.(\w+_loss|coded|data_share|\w*fill|growth_moved|layout_\w+|usable|used_\w+)_ratio"
