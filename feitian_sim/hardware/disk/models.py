@@ -168,6 +168,12 @@ class DiskConfig(StrictModel):
         return tabulate_factors(self.seek_percentiles or (HDD_PERCENTILES if self.half_duplex else SSD_PERCENTILES))
 
     @property
+    def seek_spread(self) -> float:
+        """The half-width of a uniform distribution with the interquartile range of :attr:`seek_factors`; at most 1."""
+        factors = self.seek_factors
+        return min(1.0, factors[3 * len(factors) // 4] - factors[len(factors) // 4])
+
+    @property
     def max_reordering(self) -> float:
         """``reordering``, or its default for this kind of disk."""
         default = _HDD_REORDERING if self.half_duplex else _SSD_REORDERING

@@ -206,6 +206,7 @@ def _allocate_links(datacenter: DataCenter, disks: Sequence[Disk]) -> Rows[Link]
     )
     heads = [disk.read_links[-1] for disk in disks]
     links["positioning_bytes"][heads] = [disk.config.positioning_bytes(1) for disk in disks]
+    links["positioning_spread"][heads] = [disk.config.seek_spread for disk in disks]
     links["stream_seek_ns"][list(hardware.stream_seek_ns)] = list(hardware.stream_seek_ns.values())
     return links
 

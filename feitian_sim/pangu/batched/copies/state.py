@@ -312,6 +312,8 @@ class Link(Record):
     #: The positioning of a disk's head, as the bytes that it could carry meanwhile, and a seek between streams.
     positioning_bytes: int
     stream_seek_ns: int
+    #: The share by which one positioning varies, uniformly in both directions.
+    positioning_spread: float
     #: The work of all legs that have had it as their ``own_link``, and the part in ``Leg.access_bytes`` or commits.
     started_bytes: float
     access_bytes: float

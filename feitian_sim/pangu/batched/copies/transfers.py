@@ -134,6 +134,10 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
     leg.seek_streams = leg.streams * weigh_stream(size_bytes)
     leg.commit_seeks = copy.commit_seeks if own_link == copies.disk_links[copy.target_disk, HEAD] else 0
     seek_bytes = link.positioning_bytes * (1 + leg.commit_seeks)
+    if copy.phase == WRITING:
+        # With equal seeks, rebuilds that start together would all read, and then all write, for the whole repair.
+        deviation = _draw_deviation(copies.settings.dispatch_key + 1, copy.group, copy.piece)
+        seek_bytes += int(link.positioning_bytes * link.positioning_spread * deviation)
     leg.work_bytes = copy.rounds * max(1, size_bytes + seek_bytes)
     leg.seek_ratio = seek_bytes / max(1, size_bytes + seek_bytes)
     is_on_disk = limit in (limits.DISKS, limits.DISK_READS, limits.DISK_WRITES)
