@@ -73,7 +73,7 @@ def find_location(traffic: Traffic, request: Request | Arrival) -> tuple[int, in
 
 @inlined
 def use_cache(traffic: Traffic, request: Request) -> bool:
-    """Return whether a request's client has cached the locations of its file. It has from now on."""
+    """Return whether a request's client has cached the locations of its file. If not, see :func:`note_lookup`."""
     key, row = find_location(traffic, request)
     location = traffic.locations[row]
     progress = traffic.progress
@@ -82,6 +82,7 @@ def use_cache(traffic: Traffic, request: Request) -> bool:
     if location.key != key or progress.now_ns - location.time_ns >= traffic.settings.cache_ttl_ns:
         location.key = key
         location.time_ns = progress.now_ns
+        location.ready_ns = progress.now_ns
         if derive_draw(request.draw, LOCATION_MISS_DRAW) / (1 << 31) < traffic.loads[request.load].miss_ratio:
             request.located_ns = progress.now_ns + progress.skipped_ns
             return False
@@ -89,7 +90,17 @@ def use_cache(traffic: Traffic, request: Request) -> bool:
         max_age_ns = min(progress.skipped_ns, traffic.settings.cache_ttl_ns)
         location.time_ns -= int(derive_draw(request.draw, LOCATION_AGE_DRAW) / (1 << 31) * max_age_ns)
     request.located_ns = location.time_ns + progress.skipped_ns
-    return True
+    return progress.now_ns >= location.ready_ns
+
+
+@inlined
+def note_lookup(traffic: Traffic, request: Request) -> None:
+    """Fill the cache with the reply to a request's lookup, after its ``extra_ns``, unless another lookup came first."""
+    key, row = find_location(traffic, request)
+    location = traffic.locations[row]
+    now_ns = traffic.progress.now_ns
+    if location.key == key and location.ready_ns == now_ns == location.time_ns:
+        location.ready_ns = now_ns + request.extra_ns
 
 
 @inlined

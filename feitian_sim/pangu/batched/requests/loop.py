@@ -20,6 +20,7 @@ from feitian_sim.pangu.batched.requests.choice import (
     draw_silent_server,
     find_location,
     listed_server,
+    note_lookup,
     use_cache,
     waits_for_group,
 )
@@ -31,6 +32,7 @@ from feitian_sim.pangu.batched.requests.master_log import (
     advance_log,
     append_record,
     await_log,
+    charge_lookup,
     compute_lookup_wait_ns,
     continue_log_leg,
     pop_committed,
@@ -181,11 +183,14 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
             # A stripe has no primary.
             return False
         peer = max(0, listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
+    charge_lookup(traffic, peer)
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)
     request.extra_ns += compute_lookup_wait_ns(traffic, request, alone_ns)
     request.extra_ns += max(alone_ns, traffic.machines[peer].master_free_ns - traffic.progress.now_ns)
     request.extra_ns += queue_call(traffic, peer, traffic.log.leader)
+    if phase == LOCATE:
+        note_lookup(traffic, request)
     return await_log(traffic, request, appends=phase in (ALLOCATE, SEAL))
 
 

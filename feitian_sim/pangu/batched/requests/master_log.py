@@ -9,7 +9,7 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.requests.disks import queue_sync, release
-from feitian_sim.pangu.batched.requests.links import call_ns
+from feitian_sim.pangu.batched.requests.links import call_ns, queue_message
 from feitian_sim.pangu.batched.requests.state import LOG_REPLYING, LOG_SYNCING, Leg, Request, Traffic
 from feitian_sim.pangu.batched.requests.timers import derive_draw, free_leg, new_leg, schedule
 
@@ -24,6 +24,20 @@ def compute_lookup_wait_ns(traffic: Traffic, request: Request, round_trip_ns: in
         return 0
     now_ns = traffic.progress.now_ns + traffic.progress.skipped_ns + request.extra_ns
     return max(0, traffic.settings.lookup_synced_ns + _LOOKUP_CALLS * round_trip_ns - now_ns)
+
+
+@inlined
+def charge_lookup(traffic: Traffic, client: int) -> None:
+    """Before a client machine's first call, charge its lookup to the RPC threads of the master, which Nuwa shares."""
+    servers = traffic.noticed_ns.shape[1]
+    leader = traffic.log.leader
+    if (
+        client >= servers
+        and traffic.progress.weight <= 1
+        and not traffic.is_connected[(client - servers) * servers + leader]
+    ):
+        for _ in range(_LOOKUP_CALLS):
+            queue_message(traffic.machines[leader], traffic.progress.now_ns)
 
 
 @inlined

@@ -541,6 +541,8 @@ class Location(Record):
 
     key: int
     time_ns: int
+    #: When the master's first reply arrives. Until then, each request of the client asks the master itself.
+    ready_ns: int
 
 
 class Traffic(NamedTuple):
