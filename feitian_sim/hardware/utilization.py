@@ -66,6 +66,8 @@ class Utilization:
         self._periods: list[LoadPeriod] = []
         # The loads that report the end of their set-up, and have not done so yet.
         self._preparing: set[str] = set()
+        # When each of the others has ended its set-up.
+        self._ready_ns: dict[str, int] = {}
         # During a pause, the reading at its start; and the time and busy seconds of the pauses that have ended.
         self._paused: tuple[int, _BusySeconds] | None = None
         self._idle_ns = 0
@@ -87,7 +89,9 @@ class Utilization:
         due = {name for name, start_ns in self._starts_ns.items() if start_ns < sim.now}
         if due and due <= self._preparing and not self._periods and sim.facts.wants(Busiest):
             self.reset()
-        self._preparing.discard(load)
+        if load in self._preparing:
+            self._preparing.remove(load)
+            self._ready_ns[load] = sim.now
 
     def _note_complete(self, _time_ns: int, complete: LoadComplete) -> None:
         if complete.load not in self._starts_ns:
@@ -142,7 +146,8 @@ class Utilization:
         """Emit the period of each load, at the end of the run."""
         sim = self._datacenter.sim
         for period in (*self._periods, *(LoadPeriod(*start, sim.now) for start in self._starts_ns.items())):
-            sim.emit(period)
+            from_ns = max(period.from_ns, self._ready_ns.get(period.load, 0))
+            sim.emit(LoadPeriod(period.load, from_ns, period.until_ns))
 
     def emit(self, *, with_idle: bool = False) -> None:
         """Emit the busiest resource of each type that has worked after the warm-up or, ``with_idle``, ever."""

@@ -51,7 +51,10 @@ class LoadComplete(Fact):
 
 @fact("run.load_period", canonical=False)
 class LoadPeriod(Fact):
-    """At the end of a run, for each workload: the time from its ``start`` to its completion, or else to that end."""
+    """At the end of a run, for each workload: the time from its start to its completion, or else to that end.
+
+    A workload that first waits for its service, or prepares data, starts after that.
+    """
 
     load: str
     from_ns: int

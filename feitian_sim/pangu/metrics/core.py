@@ -350,7 +350,7 @@ METRICS: tuple[Metric, ...] = (
             f"pangu.service_{name}_bytes_per_s",
             "B/s",
             f"Bytes of the operations ({', '.join(ops)}) that belong to no load of Pangu, over the time after the "
-            "warm-up in which any load was active: the traffic of jobs, tables, objects, virtual disks and set-up. "
+            "warm-up in which any load was active: the traffic of jobs, tables, objects and virtual disks. "
             "Repairs and moves do not count.",
             _of_clients(partial(service_bytes_per_s, ops), services=True),
             label=f"Pangu {name}s by services",
