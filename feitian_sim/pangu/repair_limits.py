@@ -46,7 +46,7 @@ _DISK = "cluster.machine.disk"
 LIMITS = (
     Limit("cluster_slots", "cluster slots", "pangu.repair.per_cluster"),
     Limit("server_slots", "server slots", "pangu.repair.per_server"),
-    Limit("rate", "rate limit", "pangu.repair.rate"),
+    Limit("rate", "rate limit", "pangu.repair.rate", other_keys=("pangu.repair.bandwidth",)),
     Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost"),
     Limit("disks", "disks", f"{_DISK}.write_bandwidth", other_keys=(f"{_DISK}.read_bandwidth",)),
     Limit("disk_reads", "disk reads", f"{_DISK}.read_bandwidth"),

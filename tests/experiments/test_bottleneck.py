@@ -255,3 +255,10 @@ def test_a_cost_that_holds_the_slots_for_most_of_the_time_adds_its_key(
 ) -> None:
     values = {"pangu.repair_limit_cluster_slots_ratio": 1.0, "pangu.repair_limit_dispatch_ratio": dispatch_ratio}
     assert repair_bottleneck(values) == Bottleneck("cluster slots", 1.0, CLUSTER, more)
+
+
+def test_the_rate_limit_names_both_of_its_keys() -> None:
+    """If ``bandwidth`` is stated and lower, a higher ``rate`` changes nothing."""
+    limit = repair_bottleneck({"pangu.repair_limit_rate_ratio": 1.0})
+    assert limit is not None
+    assert (limit.key, *limit.other_keys) == ("pangu.repair.rate", "pangu.repair.bandwidth")

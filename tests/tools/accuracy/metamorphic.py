@@ -28,6 +28,8 @@ from tests.tools.accuracy.trial import MIN_SEEDS, TOLERANCES, Finding, Run, Sett
 _MIN_GAIN = 0.05
 #: From this utilisation on, an M/M/1 queue is occupied for half of the time.
 _SATURATED = 0.7
+#: Below this utilisation, waiting adds less than the tolerance of a median to the time in an M/M/1 queue.
+_NEGLIGIBLE_BUSY = 0.13
 #: Less data may cost this factor and these CPU seconds more.
 _COST_FACTOR, _COST_SLACK_S = 2, 0.5
 _MIN_RACKS_FOR_WRITES = 16
@@ -61,13 +63,19 @@ def check_doubling(trial: Trial) -> Iterator[Finding]:
     single, doubled = ((*model, *_scale(trial, times)) for times in (factor, 2 * factor))
     runs = trial.run(single), trial.run(doubled)
     # All writes pass through the masters' log, whose disks are not doubled. They must not be the busiest.
-    before, after = (run.metrics.get("hardware.busiest_disk_ratio", 0) for run in runs)
-    is_log_bound = "write" in scenario.load_kinds and after > 1.25 * before
-    if not is_log_bound and not any(run.is_overloaded for run in runs):
+    is_log_bound = "write" in scenario.load_kinds and _is_busier("hardware.busiest_disk_ratio", *runs)
+    # Nor are the RPC threads of the master, through which all lookups pass.
+    threads = "hardware.busiest_proxy_ratio"
+    is_master_bound = _is_busier(threads, *runs) and runs[1].metrics[threads] > _NEGLIGIBLE_BUSY
+    if not is_log_bound and not is_master_bound and not any(run.is_overloaded for run in runs):
         tolerances = {quantity: TOLERANCES[quantity] for quantity in ("p50", "p99")}
         for comparison in trial.compare(single, doubled, tolerances=tolerances):
             if comparison.status == "differs":
                 yield f"{comparison.quantity} of {comparison.name} changes", f"{single}: {comparison}"
+
+
+def _is_busier(metric: str, single: Run, doubled: Run) -> bool:
+    return doubled.metrics.get(metric, 0) > 1.25 * single.metrics.get(metric, 0)
 
 
 def _scale(trial: Trial, factor: int) -> Settings:
@@ -170,6 +178,9 @@ def _relieve(run: Run, key: str) -> Settings:
                 "bandwidth": f"{2 * (limits.bandwidth or 0)}bit/s",
             }
             value = doubled[name]
+            if name == "rate" and limits.bandwidth:
+                # The limit has two keys, and the lower applies.
+                return f"{key}={value}", f"pangu.{section}.bandwidth={doubled['bandwidth']}"
         case _ if key.startswith("pangu.rebalance."):
             balancer, name = balancer_of(scenario), key.rpartition(".")[2]
             relieved = getattr(balancer, name) // 2 if name == "interval" else 2 * getattr(balancer, name)

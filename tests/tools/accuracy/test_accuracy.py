@@ -63,6 +63,9 @@ def trial_of(text: str) -> Trial:
         ("append-at-the-end-of-a-lease", "metrics"),
         ("regular-answers", "figures"),
         ("first-leader-registers-again", "metrics"),
+        ("rebuilds-in-lockstep", "weighted-rows"),
+        ("lookups-at-a-cold-start", "batched-model"),
+        ("rate-after-a-long-start", "healthy-start"),
     ],
 )
 def test_a_finding_stays_fixed(name, oracle):

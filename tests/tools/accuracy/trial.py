@@ -20,7 +20,7 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import PERCENTILES, AtLeast, Column, rows
 from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import request_latencies, select_within
+from feitian_sim.kernel.request_latency import per_active_s, request_latencies, select_within
 from feitian_sim.kernel.shortfall import find_shortfall
 from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
@@ -169,7 +169,11 @@ class Run:
                 own = (facts["load"] == load) & (facts["op"] == op) & facts["ok"]
                 latencies_s, counts = (facts["time_s"] - facts["start_s"])[own], weights(facts)[own]
                 if counts.sum():
-                    yield ("throughput", f"{op}s of load {load}"), tables.per_s(float(facts["size_bytes"][own].sum()))
+                    size_bytes = float(facts["size_bytes"][own].sum())
+                    # The last request of a closed load may or may not start before its stop, so its time counts too.
+                    is_closed = tables.are_closed(np.array([load], dtype=object)).any()
+                    active_rate = per_active_s(tables, "pangu.operation", size_bytes, loads=[load])
+                    yield ("throughput", f"{op}s of load {load}"), active_rate if is_closed else tables.per_s(size_bytes)
                 for statistic in _list_stable_percentiles(latencies_s, counts):
                     value = np.quantile(latencies_s, PERCENTILES[statistic], weights=counts, method="inverted_cdf")
                     yield (statistic, f"{op}s of load {load}"), float(value)
