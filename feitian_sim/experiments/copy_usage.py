@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -46,6 +47,7 @@ _BLOCKS = {limits.LIMITS[limit].name for limit in (limits.NO_TARGET, limits.SERV
 _MIN_WAIT_RATIO = 0.2
 _MAX_HARDWARE_ROWS = 2
 _REPAIR_RATE = "pangu.repair_bytes_per_s"
+_CLIENT_RATES = tuple(f"pangu.{kind}_bytes_per_s" for kind in ("read", "write", "service_read", "service_write"))
 
 
 def measure_repair(run: MeasuredRun) -> Activity:
@@ -135,14 +137,16 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     cluster_keys = _find_keys(config, sections, "per_cluster") or ("pangu.repair.disk_share",)
     server_keys = _find_keys(config, sections, "per_server") or (f"pangu.{sections[0]}.per_server",)
     has_own_planner = activity == "repair" and run.scenario.components.get("repair_planner", DEFAULT) != DEFAULT
-    # Copies that wait for full hardware also keep all slots taken.
+    # Copies that wait for full hardware also keep all slots taken. But if clients fill it, more copies get more of it.
     is_hardware_full = any(usage.max_ratio >= FULL for usage in hardware if usage.name in ("disk", *LINKS))
+    client_bytes_per_s = math.fsum(run.values.get(name, 0.0) for name in _CLIENT_RATES)
+    is_full_of_copies = is_hardware_full and run.values.get(f"pangu.{activity}_bytes_per_s", 0.0) >= client_bytes_per_s
     for name, label, keys in (
         ("cluster_slots", "cluster's copy slots", cluster_keys),
         ("server_slots", "servers' copy slots", server_keys),
         ("starts", "starts per heartbeat", ("pangu.repair.starts_per_server",)),
     ):
-        if is_hardware_full and name != "starts":
+        if is_full_of_copies and name != "starts":
             continue
         # The user's class may ignore the keys.
         set_by = ("components.repair_planner",) if has_own_planner else keys

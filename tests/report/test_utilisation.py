@@ -116,6 +116,14 @@ def test_slots_are_not_listed_beside_a_full_link():
     assert not {"cluster_slots", "server_slots"} & set(usages)
 
 
+@pytest.mark.slow
+def test_slots_are_listed_beside_disks_that_clients_fill():
+    result = run("load=[{kind: read, read_size: 50MB, clients: 20}]")
+    usages = {usage.name: usage.max_ratio for usage in find_activity(result, "repair").usages}
+    assert usages["disk"] > 0.9
+    assert usages["cluster_slots"] > 0.8
+
+
 @both_models
 def test_the_pieces_on_one_server_share_the_rate_limit_of_a_rebuild(model):
     result = run(

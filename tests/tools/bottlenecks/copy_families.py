@@ -74,7 +74,8 @@ def _draw_busy_repair(model: str, random: Random) -> Node:
 def _draw_committed_repair(model: str, random: Random) -> Node:
     scenario = _draw_repair(model, random)
     scenario["pangu"]["commit_seeks"] = 1
-    scenario["pangu"]["repair"]["object_size"] = "4MiB"
+    # Each object also pays the dispatch cost, which would otherwise exceed the most seeks that can be stated.
+    scenario["pangu"]["repair"] |= {"object_size": "4MiB", "dispatch_cost": "10ms"}
     return scenario
 
 
