@@ -222,7 +222,8 @@ def test_even_repair_is_even_where_the_rule_allows_some_servers_more_often():
 def test_one_pipe_reads_each_source_at_its_rate(scheme, reads):
     pangu = {"redundancy": scheme, "repair": {"per_cluster": 1, "rate": "100MB/s", "dispatch_cost": "0s"}}
     fault = {"kind": "disk-fail", "at": "1s", "target": {"disk": "r0/m0/d0"}}
-    runs = BatchedRuns(loaded({**pangu, "dataset": {"bytes": "600GiB"}}, cluster=HUNDRED, faults=[fault]))
+    cluster = HUNDRED | {"machine": {"disks": 4, "disk": {"constant_time": True}}}
+    runs = BatchedRuns(loaded({**pangu, "dataset": {"bytes": "600GiB"}}, cluster=cluster, faults=[fault]))
     outcome, pieces = runs.simulate(0), int(runs.layout.held[0])
     assert (outcome.repaired_pieces, outcome.read_bytes) == (pieces, pieces * reads * CHUNK)
     # The disks position for 12.7 ms. A rebuilt piece is decoded at 8 GB/s after its reads, and written at 150 MB/s.
