@@ -49,11 +49,14 @@ def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
 
 @pytest.mark.release
 def test_backfills_beside_writes_take_as_long_in_both_models():
+    """Measured once on Ceph: 371 MB in 397 s. Its map of groups was not kept, and that of seed 2 loses as many bytes."""
     delay_s = 30
-    explicit_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=explicit") - delay_s
-    batched_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=batched") - delay_s
+    runs = [
+        run("ceph-repair-beside-writes", f"pangu.model={model}", "seed=2").metrics for model in ("explicit", "batched")
+    ]
+    assert [metrics["pangu.repaired_bytes"] for metrics in runs] == pytest.approx([371e6, 371e6], rel=0.02)
+    explicit_s, batched_s = (metrics[REPAIR_S] - delay_s for metrics in runs)
     assert batched_s == pytest.approx(explicit_s, rel=0.1)
-    # Measured once on Ceph, with a map of groups that was not kept.
     assert [explicit_s, batched_s] == pytest.approx([397, 397], rel=0.25)
 
 
