@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: majority-loss
-question: Three of Nuwa's five servers are killed. Do writes stop, do reads continue, and is anything lost when they are back?
+question: Three of Nuwa's five servers are killed. Do writes and reads stop, and is anything lost when they are back?
 seed: 12
 duration: 90s
 sample_every: 1s
@@ -23,4 +23,5 @@ faults:
 expect:
   - nuwa.acknowledged_lost_count == 0
   - nuwa.write_pause_s >= 20s
-  - nuwa.read_pause_s < 5s
+  # As in ZooKeeper, a server that has lost its leader serves no reads.
+  - nuwa.read_pause_s >= 15s

@@ -40,5 +40,3 @@ sweep:
 expected_warnings:
   # The dataset is small so that 20 layouts take little time.
   - the disks are less than
-  # The burst is meant to lose data, and a lost chunk stays at risk.
-  - is never restored

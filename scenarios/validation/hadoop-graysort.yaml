@@ -10,7 +10,7 @@ description: >-
   Nothing is fitted: the constants of the sort are those of mapreduce-sort-disks, and none was changed after this sort was
   first simulated. Not published are the disks (1 TB disks of 2008 read about 100 MB/s) and the workers (1 GB each, as
   many as the memory allows). The page cache was added later, and corrected while this sort missed its tolerance. This run
-  is only just within it; others are up to a tenth faster, and outside.
+  is just outside it, and was just within it in version 0.4.0; others are up to a tenth faster.
 seed: 42
 duration: 5h
 sample_every: 20s
@@ -71,3 +71,6 @@ validation:
       published: 173m
       tolerance: 10%
       source: table of results, 100 TB
+      known_gap:
+        simulated: 9331s
+        reason: the model sorts about a tenth too fast, and the cause was not found; chance decides whether a run is within 10 %

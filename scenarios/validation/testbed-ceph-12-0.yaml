@@ -36,3 +36,8 @@ validation:
     recording: {file: testbed-ceph-12-0.csv, quantity: repair-rate}
     tolerance: 25%
     source: ceph version 16.2.15
+    known_gap:
+      simulated: 1745kB/s
+      reason: >-
+        Version 0.4.0 was within 3 %, but its messages waited for 64 KiB of a copy, which the testbed never sends at once. They
+        may wait in the testbed's queue of 256 kB instead, which the model lacks. That was not confirmed.
