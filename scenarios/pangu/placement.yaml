@@ -46,7 +46,9 @@ expect:
 
 expected_failures:
   - {metric: pangu.chunks_lost, variant: {pangu.placement: random}}
-expected_warnings: ['with random, "time at risk" was still growing']
+expected_warnings:
+  # The chunks that `random` loses are counted from weighted rows. On average they are 3,200.
+  - "with random: a disk was lost while some chunks could not lose another piece"
 
 show:
   - pangu.time_at_risk_s
