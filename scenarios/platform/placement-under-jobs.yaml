@@ -83,5 +83,3 @@ expect:
   - pangu.chunks_lost == 0
   - fuxi.jobs_failed_count == 0
 
-# hdfs keeps two replicas in one rack, so some chunks are down to their last.
-expected_warnings: [some chunks could not lose another piece]
