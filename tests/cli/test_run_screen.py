@@ -236,6 +236,8 @@ def test_a_write_that_has_stopped_makes_no_progress(moved_bytes: list[int], spee
     }
     tables = Tables(lambda kind: {name: np.array(values) for name, values in facts[kind].items()}, duration_s=10.0)
     assert measure_progress_bytes_per_s(tables, "put") == speed
+    # A load without requests after the warm-up is asked too, although only others have some in progress.
+    assert measure_progress_bytes_per_s(tables, "idle") is None
 
 
 def test_segments_csv_has_every_run_and_is_verified(tmp_path: Path) -> None:

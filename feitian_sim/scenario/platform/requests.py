@@ -49,7 +49,7 @@ def measure_progress_bytes_per_s(tables: Tables, load: str) -> float | None:
     """Return the speed of a load's open Pangu requests after the warm-up; None unless they were moving at the end."""
     samples = rows(tables.columns(Progress.kind), load=load)
     unfinished = rows(tables.columns("run.unfinished"), load=load)
-    if not samples or not unfinished:
+    if not samples or not len(unfinished.get("start_s", ())):
         return None
 
     def sum_bytes(time_s: float) -> float:
