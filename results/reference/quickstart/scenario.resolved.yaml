@@ -121,6 +121,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu

@@ -1,10 +1,11 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to 
   readers?
-description: 'The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j
-  2`. 300 TB fill the 1.44 PB of 60 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and
-  27.8 % with lrc-12-2-2. A rack is lost for good, and the run lasts until every scheme has repaired. Reads of the
-  missing pieces are decoded meanwhile. What a burst of four machines would destroy is counted from the layout (pangu.survey).'
+description: 'The same data, load and failure under two schemes: `feitian compare scenarios/pangu/coding.yaml -j
+  2`. 300 TB fill the 1.44 PB of 60 servers to 62.5 % with replicas-3 and to 31.3 % with rs-6-3. Add rs-10-4 (29.2
+  %) and lrc-12-2-2 (27.8 %) to the sweep for wider codes; the run is long enough for them too. A rack is lost for
+  good, and the run lasts until every scheme has repaired. Reads of the missing pieces are decoded meanwhile. What
+  a burst of four machines would destroy is counted from the layout (pangu.survey).'
 seed: 42
 runs: 3
 duration: 26h
@@ -129,6 +130,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
@@ -245,8 +250,6 @@ sweep:
   pangu.redundancy:
   - replicas-3
   - rs-6-3
-  - rs-10-4
-  - lrc-12-2-2
 variants: {}
 conditions: {}
 variant_names: {}

@@ -130,6 +130,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
@@ -245,7 +249,7 @@ expected_failures:
     pangu.placement: random
   metric: pangu.chunks_lost
 expected_warnings:
-- with random, "time at risk" was still growing
+- 'with random: a disk was lost while some chunks could not lose another piece'
 sweep:
   pangu.placement:
   - rack-spread

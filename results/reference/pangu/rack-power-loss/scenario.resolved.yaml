@@ -121,6 +121,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
@@ -156,7 +160,7 @@ pangu:
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 12TB
+    bytes: 400GB
     file_size: 1GiB
   log_file:
     acknowledged_by: all
@@ -193,7 +197,7 @@ load:
   crowds: []
   arrival:
     kind: poisson
-    rate: 2.0/s
+    rate: 0.06666666666666667/s
   ramp: 0s
   class: normal
   kind: write
@@ -204,7 +208,7 @@ load:
   crowds: []
   arrival:
     kind: poisson
-    rate: 5.0/s
+    rate: 0.16666666666666666/s
   ramp: 0s
   class: normal
   kind: read

@@ -1,12 +1,12 @@
 name: scale-out
-question: Does the throughput of all clients together grow with the cluster, from 20 to 500 servers?
+question: Does the throughput of all clients together grow with the cluster, from 20 to 100 servers?
 description: Each server brings a client machine that writes one file of a chunk after the other and another 
   that reads, so that the offered load grows with the cluster. Run with `feitian sweep 
   scenarios/pangu/scale-out.yaml`; `feitian run` takes the smallest cluster.
 seed: 42
 runs: 1
-duration: 40s
-warmup: 10s
+duration: 10s
+warmup: 3s
 warmup_rule: given
 cluster:
   racks: 4
@@ -127,6 +127,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
@@ -225,8 +229,6 @@ sweep:
   - 4
   - 10
   - 20
-  - 40
-  - 100
 variants: {}
 conditions: {}
 variant_names: {}

@@ -1,9 +1,10 @@
 name: placement-under-jobs
-question: A cluster of 1,000 machines loses a rack. How does the placement change recovery, jobs and reads? 
-  Jobs and reads run for the first 15 minutes; repair then finishes alone.
-description: Run this with `feitian compare`. The disks are 60 % full, so the rack held 576 TB. Jobs scan the 
+question: A cluster of 25 racks loses one. How does the placement change recovery, jobs and reads? Jobs and 
+  reads run for the first 6 minutes; repair then finishes alone.
+description: Run this with `feitian compare`. The disks are 60 % full, so the rack held 28.8 TB. Jobs scan the
   dataset, shuffle twice and write to Pangu, on the same disks and links as repair and the readers. Shennong 
-  watches every machine.
+  watches every machine. The 50 machines are a twentieth of a cluster of 1,000, with the same data, load and 
+  uplink capacity for each machine, so repair takes as long.
 seed: 42
 runs: 1
 duration: 45m
@@ -12,7 +13,7 @@ warmup_rule: given
 sample_every: 1m
 cluster:
   racks: 25
-  machines_per_rack: 40
+  machines_per_rack: 2
   machine:
     cores: 24
     memory: 96GiB
@@ -52,7 +53,7 @@ cluster:
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
   clients:
-    machines: 40
+    machines: 2
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -86,7 +87,8 @@ zhongkui:
   check_cpu: 1us
 pangu:
   model: batched
-  request_budget: 1000000
+  request_budget: 20000
+  max_pieces: 800000
   masters: 3
   log:
     heartbeat: 30ms
@@ -127,6 +129,10 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
   commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
@@ -162,7 +168,7 @@ pangu:
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 4800TB
+    bytes: 240TB
     file_size: 1GiB
   log_file:
     acknowledged_by: all
@@ -351,9 +357,9 @@ load:
   crowds: []
   arrival:
     kind: poisson
-    rate: 20000.0/s
+    rate: 1000.0/s
   ramp: 0s
-  stop: 15m
+  stop: 6m
   max_in_flight: 1000000
   class: online
   kind: read
@@ -367,9 +373,9 @@ load:
   crowds: []
   arrival:
     kind: poisson
-    rate: 0.5/s
+    rate: 0.1/s
   ramp: 0s
-  stop: 15m
+  stop: 6m
   kind: fuxi-jobs
   jobs:
   - weight: 1.0
@@ -392,7 +398,7 @@ load:
           after: {}
           input:
             files: []
-            bytes: 64GiB
+            bytes: 16GiB
             split: 256MiB
           time:
             kind: uniform
@@ -421,7 +427,7 @@ load:
           priority: null
           program: null
         join:
-          instances: 64
+          instances: 16
           resources:
             cpu: 2.0
             memory: 4GB
@@ -461,7 +467,7 @@ load:
           priority: null
           program: null
         store:
-          instances: 16
+          instances: 4
           resources:
             cpu: 2.0
             memory: 4GB
@@ -524,8 +530,7 @@ show:
 - hardware.uplink_bytes
 - shennong.detect_s.p50
 expected_failures: []
-expected_warnings:
-- some chunks could not lose another piece
+expected_warnings: []
 sweep:
   pangu.placement:
   - pangu
