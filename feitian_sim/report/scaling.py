@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from matplotlib.ticker import FixedLocator, NullFormatter, NullLocator
+from matplotlib.ticker import FixedLocator, NullLocator
 
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.axis_units import PERCENT, Scale, rate
@@ -70,8 +70,7 @@ def _throughput(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
         panel.line(operation, series, _STYLES[operation])
         panel.axes.lines[-1].set_markersize(3)
     panel.axes.set_yscale("log")
-    panel.axes.yaxis.set_major_formatter(PLAIN)
-    panel.axes.yaxis.set_minor_formatter(NullFormatter())
+    panel.set_logarithmic("y", *panel.axes.get_ylim())
     _servers_axis(panel, next(iter(shown.values())).x)
     panel.axes.tick_params(labelbottom=False)
 
