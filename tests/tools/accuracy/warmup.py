@@ -91,13 +91,19 @@ def _needs_only_the_end(metric: Metric, run: Tables, values: Mapping[str, float]
     return metric.values(unfinished) == values
 
 
+def _select_early(columns: Mapping[str, Column], warmup_s: float) -> Column:
+    """Return a mask of the rows that ended in the warm-up. A histogram can be recorded before its requests end."""
+    is_early: Column = (columns["time_s"] < warmup_s) & (columns.get("until_s", columns["time_s"]) <= warmup_s)
+    return is_early
+
+
 def _distort(columns: Mapping[str, Column], warmup_s: float) -> Mapping[str, Column]:
     """Return a table of requests or histograms in which those of the warm-up are doubled in number, size and latency."""
     if not ({"start_s", "from_s"} & set(columns) and {"load", "owner", "client"} & set(columns)):
         return columns
-    is_early = columns["time_s"] < warmup_s
+    is_early = _select_early(columns, warmup_s)
     table = {name: np.repeat(column, 1 + is_early * ("start_s" in columns)) for name, column in columns.items()}
-    is_early = table["time_s"] < warmup_s
+    is_early = _select_early(table, warmup_s)
     for name in {"size_bytes", "latency_s", "count"} & set(table):
         table[name][is_early] *= 2
     if "start_s" in table:
