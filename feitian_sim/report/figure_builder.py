@@ -110,6 +110,11 @@ def _keep_labels_literal(axes: Axes) -> None:
             axis.set_minor_formatter(_PowerFormatter())
 
 
+def _count_visible_ticks(axis: Axis) -> int:
+    low, high = sorted(axis.get_view_interval())
+    return sum(low <= tick <= high for tick in axis.get_majorticklocs())
+
+
 class Drawing(Figure):
     """A matplotlib Figure with a name, a title, a caption and the rows of its data."""
 
@@ -286,6 +291,17 @@ class Panel:
             if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
                 line.set_clip_on(False)
 
+    def label_narrow_log_axes(self) -> None:
+        """Give finer ticks to a logarithmic axis that shows fewer than two: its values could not be read."""
+        for axis in (self.axes.xaxis, self.axes.yaxis):
+            if not isinstance(axis.get_major_locator(), LogLocator) or _count_visible_ticks(axis) >= 2:
+                continue
+            # Where even these are too few, matplotlib uses the ticks of a linear axis.
+            axis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
+            if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
+                axis.set_major_formatter(PLAIN)
+            axis.set_minor_formatter(NullFormatter())
+
     def abbreviate_millions(self) -> None:
         """Write 1.5M on the ticks of a linear y axis. Otherwise a factor would stand above it, where the legend is."""
         axis = self.axes.yaxis
@@ -425,6 +441,7 @@ class FigureBuilder:
                 if not any(curve.get_label() in self._marks for curve in panel.curves):
                     panel.make_single_curve_solid()
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
+                panel.label_narrow_log_axes()
                 panel.abbreviate_millions()
             for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
                 _keep_labels_literal(axes)

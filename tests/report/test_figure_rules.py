@@ -7,6 +7,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+from matplotlib.axis import Axis
 from matplotlib.colors import same_color
 from matplotlib.lines import Line2D
 
@@ -33,6 +34,12 @@ def symbol(line: Line2D) -> object:
     """What a legend must explain: any hollow marker by a hollow one, a filled marker by its shape."""
     face = line.get_markerfacecolor()
     return "hollow" if same_color(face, "none") or same_color(face, "white") else line.get_marker()
+
+
+def list_tick_labels(axis: Axis) -> list[str]:
+    low, high = sorted(axis.get_view_interval())
+    ticks = zip(axis.get_majorticklocs(), axis.get_majorticklabels(), strict=True)
+    return [label.get_text() for value, label in ticks if low <= value <= high and label.get_text()]
 
 
 def violations(drawing: Drawing) -> list[str]:
@@ -79,6 +86,21 @@ def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], 
     panel.line("a", Series(np.array([0.0, 1.0]), np.array(values)), SeriesStyle(BLUE))
     panel.axes.margins(y=0.05)
     assert builder.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
+
+
+@pytest.mark.parametrize(
+    ("low", "high", "labels"),
+    [(130, 900, ["200", "500"]), (7, 60, ["10", "20", "50"]), (210, 420, None), (310, 330, None), (2.1e-9, 9e-9, None)],
+)
+def test_a_narrow_logarithmic_axis_has_numbers(low: float, high: float, labels: list[str] | None) -> None:
+    builder = FigureBuilder([1.0])
+    panel = builder.panel("a", Scale(1.0, ""), Scale(1.0, ""), "a")
+    panel.axes.set(xscale="log", xlim=(low, high))
+    panel.set_logarithmic("y", low, high)
+    axes = builder.finish("a", "", "").axes[0]
+    for axis in (axes.xaxis, axes.yaxis):
+        assert len(set(list_tick_labels(axis))) >= 2
+        assert labels is None or list_tick_labels(axis) == labels
 
 
 def test_every_figure_has_one_subject() -> None:
