@@ -7,9 +7,11 @@ differ from a real system there. All thresholds are own choices.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from fnmatch import fnmatchcase
+from fnmatch import translate
+from functools import cache
 
 from feitian_sim.kernel.diagnostic import Diagnostic, Severity
 from feitian_sim.runtime.measured_run import MeasuredRun
@@ -67,7 +69,13 @@ def diagnose_limitations(run: MeasuredRun, limitations: Iterable[Limitation]) ->
 
 def select_names(names: Iterable[str], patterns: str) -> list[str]:
     """Return the names that match one of the shell ``patterns``, which are separated by spaces."""
-    return [name for name in names if any(fnmatchcase(name, pattern) for pattern in patterns.split())]
+    return list(filter(_compile_patterns(patterns).match, names))
+
+
+@cache
+def _compile_patterns(patterns: str) -> re.Pattern[str]:
+    # Without patterns, nothing matches.
+    return re.compile("|".join(map(translate, patterns.split())) or "(?!)")
 
 
 def weigh_delay(delay_s: float, time_s: float) -> float:

@@ -150,9 +150,12 @@ def _cpu() -> str:
 def file_hashes(folder: Path, index: str = MANIFEST) -> dict[str, dict[str, Any]]:
     """Size and SHA-256 of every file under a folder except the ``index`` that lists them, by relative path."""
     paths = sorted(path for path in folder.rglob("*") if path.is_file() and path != folder / index)
-    return {
-        path.relative_to(folder).as_posix(): {"bytes": path.stat().st_size, "sha256": file_hash(path)} for path in paths
-    }
+    return {path.relative_to(folder).as_posix(): describe_file(path) for path in paths}
+
+
+def describe_file(path: Path) -> dict[str, Any]:
+    """Return the size in ``bytes`` and the ``sha256`` of a file, as a manifest lists them."""
+    return {"bytes": path.stat().st_size, "sha256": file_hash(path)}
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import confined, folders_with, list_files, remove_files
-from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, file_hash
+from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, describe_file, file_hash
 
 _MALFORMED = (OSError, ValueError, LookupError, TypeError, AttributeError)
 #: Files that the simulator writes without recording a hash, or again afterwards, and its temporary files.
@@ -45,18 +45,21 @@ def read_recorded_hashes(folder: Path) -> dict[str, str]:
     """
     with suppress(*_MALFORMED):
         return {name: entry["sha256"] for name, entry in json.loads((folder / MANIFEST).read_bytes())["files"].items()}
-    return read_task_hashes(folder)
+    return {name: entry["sha256"] for name, entry in read_task_files(folder).items()}
 
 
-def read_task_hashes(folder: Path) -> dict[str, str]:
-    """Return the SHA-256 of each file that a finished task of a study wrote, by relative path."""
-    hashes: dict[str, str] = {}
+def read_task_files(folder: Path) -> dict[str, dict[str, Any]]:
+    """Return the ``bytes`` and ``sha256`` of each file as a finished task of a study wrote it, by relative path."""
+    files: dict[str, dict[str, Any]] = {}
     for task in folders_with(folder / "runs", "DONE"):
         prefix = task.relative_to(folder).as_posix()
         with suppress(*_MALFORMED):
-            hashes |= {f"{prefix}/{name}": entry["sha256"] for name, entry in read_cost(task)["files"].items()}
-            hashes[f"{prefix}/DONE"] = file_hash(task / "DONE")
-    return hashes
+            files |= {
+                f"{prefix}/{name}": {"bytes": entry["bytes"], "sha256": entry["sha256"]}
+                for name, entry in read_cost(task)["files"].items()
+            }
+            files[f"{prefix}/DONE"] = describe_file(task / "DONE")
+    return files
 
 
 def list_own_files(folder: Path) -> list[str]:

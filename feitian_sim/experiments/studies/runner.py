@@ -22,11 +22,11 @@ from feitian_sim.experiments.results.manifest import (
     RESULTS_FORMAT,
     RunRecord,
     Setup,
+    describe_file,
     document,
-    file_hashes,
     wall_clock,
 )
-from feitian_sim.experiments.results.ownership import is_presentation, list_own_files, read_task_hashes
+from feitian_sim.experiments.results.ownership import is_presentation, list_own_files, read_task_files
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
@@ -375,12 +375,20 @@ class _Runner:
                 about["listed_points"] = [dict(point.values) for point in study.points]
         manifest = document(status=status, started=self._started, records=result.records, **about)
         digest = result.digest or manifest["digest"]
-        # A file that was added during the study must not be recorded as its own.
-        written = {PLAN, _RESOLVED, *self._sources, *read_task_hashes(root)}
-        files = {
-            name: entry for name, entry in file_hashes(root).items() if name in written or self._is_written_last(name)
-        }
-        write_json(root / MANIFEST, {**manifest, "digest": digest, "files": files})
+        write_json(root / MANIFEST, {**manifest, "digest": digest, "files": self._describe_files()})
+
+    def _describe_files(self) -> dict[str, dict[str, Any]]:
+        """Return the size and hash of each file that the study wrote. What a user added or edited meanwhile differs."""
+        root = self._folder.path
+        task_files = read_task_files(root)
+        written_first = {PLAN, _RESOLVED, *self._sources}
+        files = {}
+        for name in list_files(root):
+            if name in task_files:
+                files[name] = task_files[name]
+            elif name != MANIFEST and (name in written_first or self._is_written_last(name)):
+                files[name] = describe_file(root / name)
+        return files
 
 
 def _digest_in(folder: Path) -> str:

@@ -15,6 +15,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
+from feitian_sim.experiments.results.ownership import list_user_files
 from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.studies import reuse
@@ -124,6 +125,14 @@ def test_a_damaged_run_is_repeated(damage: str, queue: Path, tmp_path: Path, mon
     # An added table is set aside, which leaves the run intact.
     assert [path.parent.name for path in written] == ([] if damage == "added" else [damaged.parent.name])
     assert verify(folder).ok
+
+
+def test_a_file_that_is_edited_during_the_study_counts_as_the_users(queue: Path, tmp_path: Path) -> None:
+    def edit(folder: Path) -> None:
+        (finished_runs(folder)[0] / "segments.csv").write_text("edited")
+
+    folder = run(queue, output=tmp_path / "out", on_result=edit).directory
+    assert [Path(name).name for name in list_user_files(folder)] == ["segments.csv"]
 
 
 def test_a_finished_result_of_other_code_is_kept(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
