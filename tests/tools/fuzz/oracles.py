@@ -23,6 +23,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
+from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.scenario import build, load
@@ -35,7 +36,8 @@ from tests.tools.fuzz.cases import DATA, Case
 EVENT_CAP = 15_000
 #: This many events at one instant are a hang. It is the limit of invariant G8.
 STALL_EVENTS = 200_000
-#: Code that takes this many CPU seconds without completing a slice of events or cycles is reported as stuck.
+#: Code that takes this many CPU seconds without completing a slice of events or cycles, or advancing the clock of
+#: batched copies, is reported as stuck.
 STUCK_CPU_S = 6
 #: A case that still advances after this many CPU seconds is abandoned without a finding.
 CASE_CPU_S = 8
@@ -109,12 +111,16 @@ class _Monitor:
         self._progress_s = process_time()
         self._deadline_s = self._progress_s + CASE_CPU_S
         self._collecting_since_s: float | None = None
+        #: The scheduler of batched copies that ran last, and its clock at the last check.
+        self._scheduler: Scheduler | None = None
+        self._copy_clock_ns = 0
 
     @contextmanager
     def installed(self) -> Iterator[None]:
         process, run, explained = Simulation._process, Platform.run, error_handler.explained
         run_once = task.run_once  # type: ignore[attr-defined]
         sample = _Sampler.run
+        run_copies = Scheduler._run
 
         def capped_process(sim: Simulation, count: int) -> None:
             if count >= 0:
@@ -141,6 +147,10 @@ class _Monitor:
             if self._progress_s > self._deadline_s:
                 raise _AbandonedError
             return sample(sampler, count)
+
+        def watched_run_copies(scheduler: Scheduler) -> None:
+            self._scheduler = scheduler
+            run_copies(scheduler)
 
         def checked_run(platform: Platform, **options: Any) -> RunResult:
             result = run(platform, **options)
@@ -171,6 +181,7 @@ class _Monitor:
         with ExitStack() as stack:
             stack.enter_context(patch.object(Simulation, "_process", capped_process))
             stack.enter_context(patch.object(_Sampler, "run", capped_sample))
+            stack.enter_context(patch.object(Scheduler, "_run", watched_run_copies))
             stack.enter_context(patch.object(Platform, "run", checked_run))
             stack.enter_context(patch.object(task, "run_once", checked_run_once))
             stack.enter_context(patch.object(error_handler, "explained", checked_explained))
@@ -211,6 +222,10 @@ class _Monitor:
         if any(re.search(r"importlib\._boot|/numba/|/matplotlib/", entry.filename) for entry in frames):
             self._progress_s = process_time()
             self._deadline_s += _TICK_S
+        elif self._scheduler is not None and self._scheduler.clock_ns != self._copy_clock_ns:
+            # One event can make all copies of a repair, which is slow until their loop is compiled.
+            self._copy_clock_ns = self._scheduler.clock_ns
+            self._progress_s = process_time()
         elif process_time() - self._progress_s > STUCK_CPU_S:
             ours = [entry for entry in frames if "/feitian_sim/" in entry.filename]
             # The innermost frame varies between samples; the innermost outside the kernel and the hardware seldom does.

@@ -11,7 +11,9 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.kernel.compiled import compiling
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.pangu.batched.copies import loop
 from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.support.timing import HANG_TIMEOUT_S, FakeClock
@@ -105,6 +107,31 @@ def test_a_long_garbage_collection_is_no_hang(clock: FakeClock, monkeypatch: pyt
     sample = Platform._sample
     monkeypatch.setattr(Platform, "_sample", collect)
     assert evaluate(_SMALL).status == "accepted"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("ticks", "status"), [(1, "accepted"), (5, "finding")])
+def test_slow_batched_copies_are_a_hang_only_if_their_clock_stands(
+    ticks: int, status: str, clock: FakeClock, monkeypatch: pytest.MonkeyPatch
+):
+    def note_waits_slowly(copies) -> None:
+        for _ in range(ticks):
+            clock.now_s += oracles.STUCK_CPU_S / 3
+            signal.raise_signal(signal.SIGPROF)
+        note_waits(copies)
+
+    note_waits = loop._note_waits
+    monkeypatch.setattr(loop, "_note_waits", note_waits_slowly)
+    monkeypatch.setattr(oracles, "CASE_CPU_S", math.inf)
+    scenario = {
+        "name": "repair",
+        "duration": "1h",
+        "cluster": {"racks": 4, "machines_per_rack": 1},
+        "pangu": {"model": "batched", "dataset": {"bytes": "4GiB"}},
+        "faults": [{"kind": "machine-loss", "at": "1m", "target": {"machine": "r3/m0"}}],
+    }
+    with compiling("never"):
+        assert evaluate(Case(scenario, "run", ("--no-figures",))).status == status
 
 
 def test_a_run_that_advances_at_the_cap_is_no_hang(monkeypatch: pytest.MonkeyPatch):
