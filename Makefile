@@ -26,8 +26,9 @@ $(READY): pyproject.toml constraints.txt
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt --editable .
 	@touch $@
 
+# Python compiles the few modules of these tools that are imported: compiling all would take most of the installation.
 $(DEVELOPING): $(READY)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt --editable '.[dev]'
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt --no-compile --editable '.[dev]'
 	@# Published queries with their tables, for tests of SQL: they are only in the library's source distribution.
 	mkdir -p $(VENV)/share/sqlglot-tests
 	$(BIN)/python -m pip download --quiet --disable-pip-version-check --constraint constraints.txt --no-deps --no-binary sqlglot --dest $(VENV)/share sqlglot
