@@ -1,4 +1,4 @@
-"""What a study costs beside its runs, and what counting placements costs."""
+"""What a study costs beside its runs, what counting placements costs, and the whole of ``feitian place``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from time import monotonic, process_time
 
+from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.layout import survey_layout
+from feitian_sim.experiments.assessment.survival import measure_survival
 from feitian_sim.pangu.placement import POLICIES
+from feitian_sim.scenario.load import load_text
 from tests.support.studies import place, sweep
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
 
@@ -24,11 +28,12 @@ duration: 1s
 cluster: {racks: 50, machines_per_rack: 20, machine: {disks: 12, disk: hdd-2tb}}
 pangu: {dataset: {bytes: 640000GiB, file_size: 1GiB}}
 """
+SMALL = LARGE.replace("640000GiB", "640GiB").replace("machines_per_rack: 20", "machines_per_rack: 2")
 RUNS = 200
 
 
 def lines() -> Iterator[Line]:
-    """Wall time per run beside the run itself, and 10^7 chunks by six policies."""
+    """Wall time per run beside the run itself, 10^7 chunks by six policies, and the losses of one design."""
     with tempfile.TemporaryDirectory() as folder:
         scenario = Path(folder) / "queue.yaml"
         scenario.write_text(QUEUE, encoding="utf-8")
@@ -39,9 +44,21 @@ def lines() -> Iterator[Line]:
         beside_s = monotonic() - started - sum(record.wall_seconds for record in swept.records)
         each = beside_s / RUNS / timeout_s()
         yield Line("orchestration and results, wall time per run", each, "x", TIMEOUT, at_most=18_000)
-        _place_s(scenario, LARGE.replace("640000GiB", "640GiB"))  # Loads compiled code.
-        each = in_timeouts(lambda: _place_s(scenario, LARGE)) / 6e7
-        yield Line("feitian place, a chunk of 10^7 by each of six policies", each, "x", TIMEOUT, at_most=0.571)
+        _survey_s(SMALL)  # Loads compiled code.
+        each = in_timeouts(lambda: _survey_s(LARGE)) / 6e7
+        yield Line("placing and surveying, a chunk of 10^7 by each of six policies", each, "x", TIMEOUT, at_most=0.33)
+        _place_s(scenario, SMALL)  # Loads compiled code.
+        cost = in_timeouts(lambda: _place_s(scenario, LARGE))
+        yield Line("feitian place, 1,000 servers with their simulated losses", cost, "x", TIMEOUT, at_most=20_000_000)
+
+
+def _survey_s(text: str) -> float:
+    started = process_time()
+    for policy in tuple(POLICIES)[:6]:
+        design = Design(load_text(text, overrides=[f"pangu.placement={policy}"]))
+        measure_survival(design)
+        survey_layout(design)
+    return process_time() - started
 
 
 def _place_s(scenario: Path, text: str) -> float:
@@ -49,5 +66,5 @@ def _place_s(scenario: Path, text: str) -> float:
     # A new folder, in which nothing can be reused.
     with tempfile.TemporaryDirectory() as output:
         started = process_time()
-        place(scenario, axes={"pangu.placement": tuple(POLICIES)[:6]}, output=Path(output))
+        place(scenario, output=Path(output))
         return process_time() - started
