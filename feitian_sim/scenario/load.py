@@ -38,7 +38,7 @@ from feitian_sim.scenario.dataset_size import with_dataset_size
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
 from feitian_sim.scenario.inputs import data_file_names, input_hashes
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched, warn_of_slow_placement
-from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, warnings_of
+from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, metrics_are_known, warnings_of
 from feitian_sim.scenario.listed_fill import apply_listed_fill
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
@@ -337,7 +337,7 @@ def _checked(
         problems += [] if wrong else _install_listed_groups(partial_scenario)
         # Some rules try out a policy, which may be a user's.
         with blaming(tuple(part.own for part in own)):
-            problems += errors_of(partial_scenario) if lint else []
+            problems += errors_of(partial_scenario) if lint else metrics_are_known(partial_scenario)
         problems += [*wrong, *check_components(partial_scenario), *_forbidden_files(partial_scenario, base_dir, folders)]
         problems += find_unbatched(partial_scenario.scenario, own) if partial_scenario.scenario.is_batched else []
         unchecked = own_parts.unchecked(partial_scenario, own)

@@ -83,6 +83,23 @@ def test_parents_and_children_overlap_but_siblings_do_not(condition, key, value)
         check_overlaps(scenario, {key: [value], "condition": ["c"]})
 
 
+@pytest.mark.parametrize("command", ["compare --incidents --vary pangu.replicas=2,3", "plan", "place", "durability"])
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        ("expect: [design.read_p99_repair_s <= 0.5]", "a time needs a unit"),
+        ("expect: [pangu.chunks_lots == 0]", "pangu.chunks_lost"),
+        ("show: [design.usable_byte]", "design.usable_bytes"),
+    ],
+)
+def test_a_study_that_derives_its_scenarios_locates_a_wrong_metric(command, line, message, case, capsys):
+    Path(case).write_text(BASE + line, encoding="utf-8")
+    assert invoke([*command.split(), case]) == ExitCode.REJECTED
+    errors = read_errors(capsys)
+    assert "case.yaml:6:" in errors
+    assert message in errors
+
+
 def test_incidents_must_not_replace_the_varied_key(case, capsys):
     assert invoke(["compare", case, "--incidents=disk", "--vary=duration=1h,2h"]) == ExitCode.REJECTED
     assert "sets duration, which is the same for all designs" in read_errors(capsys)

@@ -49,7 +49,7 @@ from feitian_sim.scenario.lint.stalls import (
 )
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known
 from feitian_sim.scenario.quorums import quorums_intersect, tolerated_members
@@ -365,13 +365,35 @@ def drains_can_end(partial_scenario: PartialScenario) -> Iterator[Problem]:
         yield partial_scenario.problem(("operations",), message)
 
 
-def expectations_parse(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Check that every expectation names a metric that the scenario can measure, and a value in its unit."""
+def metrics_are_known(partial_scenario: PartialScenario) -> Iterator[Problem]:
+    """Check that ``expect`` and ``show`` name existing metrics, and that each limit has the unit of its metric.
+
+    Unlike the other rules, this also holds for a scenario from which a study only derives those that it runs.
+    """
+    for key, parse in (("expect", parse_expectation), ("show", _parse_shown)):
+        for path, text in partial_scenario.items(key):
+            try:
+                parse(text, library(partial_scenario.scenario.subsystems))
+            except ValueError as error:
+                yield partial_scenario.problem(path, str(error))
+
+
+def _parse_shown(name: str, metrics: MetricTable) -> None:
+    """Raise ValueError unless ``name`` is a row of the table of designs, a metric, or a statistic of one."""
+    if name.startswith(design_rows.PREFIX):
+        design_rows.find_row(name)
+        return
+    metric, statistic = metrics.split(name)
+    if statistic is not None and not metric.statistics:
+        raise ValueError(f"{metric.id} is a single value; leave .{statistic} out")
+
+
+def expectations_are_measurable(partial_scenario: PartialScenario) -> Iterator[Problem]:
+    """Check that the scenario can measure the metric of every expectation that :func:`metrics_are_known` accepts."""
     for path, text in partial_scenario.items("expect"):
         try:
             line = parse_expectation(text, library(partial_scenario.scenario.subsystems))
-        except ValueError as error:
-            yield partial_scenario.problem(path, str(error))
+        except ValueError:
             continue
         if not line.needs_study:
             yield from (
@@ -394,20 +416,14 @@ def plan_fits(partial_scenario: PartialScenario) -> Iterator[Problem]:
         yield partial_scenario.problem(("plan", "buy", "kind"), str(error))
 
 
-def shown_metrics_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Check that every entry of ``show`` names a metric that the scenario can measure."""
+def shown_metrics_are_measurable(partial_scenario: PartialScenario) -> Iterator[Problem]:
+    """Check that the scenario can measure every metric of ``show`` that :func:`metrics_are_known` accepts."""
     for path, name in partial_scenario.items("show"):
         try:
-            if name.startswith(design_rows.PREFIX):
-                design_rows.find_row(name)
-                continue
-            metric, statistic = library(partial_scenario.scenario.subsystems).split(name)
-        except ValueError as error:
-            yield partial_scenario.problem(path, str(error))
+            _parse_shown(name, library(partial_scenario.scenario.subsystems))
+        except ValueError:
             continue
-        if statistic is not None and not metric.statistics:
-            yield partial_scenario.problem(path, f"{metric.id} is a single value; leave .{statistic} out")
-        else:
+        if not name.startswith(design_rows.PREFIX):
             yield from (partial_scenario.problem(path, message) for message in _unmeasurable(partial_scenario, name))
 
 
@@ -597,9 +613,10 @@ CHECKS: tuple[Check, ...] = (
     _if_configured("shennong", "feitian_sim.scenario.lint.alarms:ERRORS"),
     _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:ERRORS"),
     check_is_possible,
-    expectations_parse,
+    metrics_are_known,
+    expectations_are_measurable,
     plan_fits,
-    shown_metrics_exist,
+    shown_metrics_are_measurable,
     published_metrics_exist,
 )
 WARNINGS: tuple[Check, ...] = (
