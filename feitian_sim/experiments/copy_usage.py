@@ -18,6 +18,7 @@ from feitian_sim.pangu.facts import BelowMinimum, Repair, RepairLimited
 from feitian_sim.pangu.load_limits import COMMIT_KEYS
 from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
 from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
+from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
 from feitian_sim.pangu.move_facts import CommitTime, CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.throttle import Throttle
@@ -237,7 +238,9 @@ def _describe_wait(subject: str, limit: int, waited_s: float, run: MeasuredRun) 
 
 def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
     if found := detection_bottleneck(run.values):
-        text = f"Of the time at risk, {100 * found.share:.0f} % was due to {found.resource}"
+        is_unfinished = math.inf in find_risk_periods_s(run.tables)
+        period = "the time at risk until the run ended" if is_unfinished else "the time at risk"
+        text = f"Of {period}, {100 * found.share:.0f} % was due to {found.resource}"
         yield Remark("detection", text, (found.key, *found.other_keys))
     durations_s = run.tables.lookup(RepairLimited.kind, "limit", "duration_s")
     total_s = sum(durations_s.get(limit.name, 0.0) for limit in limits.LIMITS[limits.RATE :])

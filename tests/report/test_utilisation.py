@@ -57,6 +57,13 @@ def test_slots_and_the_rate_limit_follow_the_closed_form(model):
     assert "of the time copies waited: pangu.repair.per_cluster = 1\n" in format_utilisation(result)
 
 
+def test_the_share_of_detection_says_if_the_repair_is_unfinished():
+    # Detection takes 10 min, and the 18 copies 90 s.
+    timeout = "pangu.heartbeat.timeout=10m"
+    assert "Of the time at risk, 8" in format_utilisation(run(timeout, "duration=20m"))
+    assert "Of the time at risk until the run ended, 9" in format_utilisation(run(timeout, "duration=11m"))
+
+
 @pytest.mark.slow
 def test_weighted_rows_use_the_rate_limit_as_their_copies_do():
     settings = "pangu.dataset.bytes=1500GB", "pangu.max_pieces=10000", "duration=1d", "sample_every=1d"
