@@ -39,5 +39,6 @@ validation:
     known_gap:
       simulated: 1745kB/s
       reason: >-
-        Version 0.4.0 was within 3 %, but its messages waited for 64 KiB of a copy, which the testbed never sends at once. They
-        may wait in the testbed's queue of 256 kB instead, which the model lacks. That was not confirmed.
+        The recording was made at a load average of 18 on two cores, and without Ceph's map of groups. Repeated at a load average of
+        4, Ceph repaired 1.52 MB/s, and the model with its map 1.64 MB/s. The rest is not explained; the testbed's queues of 256 kB
+        are not the cause, since queues of 40 kB gave 1.49 MB/s.
