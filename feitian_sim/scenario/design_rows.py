@@ -97,7 +97,7 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.aged_outage_loss_ratio",
-        label="chance of a loss in a power outage, after 5 % of the disks failed",
+        label="chance of a loss in a power outage, with 5 % of the disks replaced",
         unit="ratio",
         better="lower",
         definition="`design.outage_loss_ratio` after 5 % of the disks have failed and been replaced, one by one.",

@@ -35,7 +35,7 @@ def test_the_table_has_one_unit_for_each_row():
         ["  size of a loss, GB", "1", "1"],
         ["loss in a power outage, chance per million", "1,300", "20"],
         ["  size of a loss, GB", "240", "15,000"],
-        ["  after 5 % of disks failed, per million", "1,300", "320"],
+        ["  with 5 % of disks replaced, per million", "1,300", "320"],
         ["mean time at risk: a disk, h", "1.2", "4.8"],
         ["  a rack, h", "14", "56"],
         ["worst rack: time at risk, h", "14", "56"],
