@@ -9,6 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
+from feitian_sim.pangu.batched.arrays import sort_distinct
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.table.state import GONE
 from feitian_sim.scenario import Loaded, build, load_text
@@ -164,3 +165,9 @@ def test_the_rows_that_requests_read_are_spread_over_the_queue(monkeypatch):
 def test_fixed_groups_are_not_split(monkeypatch):
     cell, first_rows, _ = run_small(monkeypatch, create_scenario(**SMALL, placement="copyset", losses=["r5/m1/d0"]))
     assert len(cell.table) == first_rows
+
+
+@pytest.mark.parametrize("count", [0, 1, 500])
+def test_distinct_rows_are_those_of_numpy(count):
+    first, second = np.random.default_rng(count).integers(300, size=(2, count), dtype=np.int32)
+    np.testing.assert_array_equal(sort_distinct(first, second), np.union1d(first, second), strict=True)

@@ -20,7 +20,7 @@ from feitian_sim.pangu.backfill import (
     find_waiting_steps,
     plan_backfills,
 )
-from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
+from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
@@ -180,7 +180,7 @@ class Backfills:
         running = copies.running["group"][copies.heap_rows[: copies.progress.running_count]].astype(np.int32)
         rows = np.concatenate([running, *map(self._table.on_disk, np.unique(left[is_occupied]).tolist())])
         if len(rows := rows[np.isin(self.identify(rows), groups)]):
-            self._misplaced = np.union1d(self._misplaced, rows)
+            self._misplaced = sort_distinct(self._misplaced, rows)
             self._sim.emit(GroupsRemapped(len(groups)))
 
     def _list_primaries(self, groups: Ints, before: Numbers) -> Numbers:

@@ -15,7 +15,7 @@ import numpy as np
 
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import DAY, Simulation, Stream, Timer, Unfinished
-from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
+from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
 from feitian_sim.pangu.batched.copies.allocation import BATCH
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR, RESPREAD
@@ -463,13 +463,13 @@ class Respreading(_Lane):
         states = self._table.arrays.states
         is_copying = states[self._copying] & PLACE_BITS >= PLANNED
         if self._changed or not is_copying.all():
-            groups = np.unique(np.concatenate([*self._changed, self._copying[~is_copying]]))
+            groups = sort_distinct(*self._changed, self._copying[~is_copying])
             for first in range(0, len(groups), BATCH):
                 self._evaluate(groups[first : first + BATCH])
             self._changed = []
             self._copying = self._copying[is_copying]
             if len(planned := groups[states[groups] & PLACE_BITS >= PLANNED]):
-                self._copying = np.union1d(self._copying, planned)
+                self._copying = sort_distinct(self._copying, planned)
         if self.misplaced != before:
             self._sim.call_at(time_ns, self._sim.emit, Misplaced(self.misplaced))
         self._schedule()

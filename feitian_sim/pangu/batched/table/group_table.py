@@ -16,7 +16,7 @@ import numpy as np
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.compiled import compiled
-from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
+from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, sort_distinct
 from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.pieces import group_width, round_to_units
 from feitian_sim.pangu.batched.table.state import (
@@ -303,7 +303,7 @@ class GroupTable:
     def on_server(self, server: int) -> Numbers:
         """Return the chunks or stripes that have a replica or fragment on ``server``, each once, in ascending order."""
         groups = self.pieces_on(server)
-        return np.unique(groups) if self.shares_servers else groups
+        return sort_distinct(groups) if self.shares_servers else groups
 
     def pieces_on(self, server: int) -> Numbers:
         """Return the chunk or stripe of each replica or fragment on ``server``, in ascending order.
@@ -393,7 +393,7 @@ class GroupTable:
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *self._hit])
         groups = groups[: table_loops.keep_degraded(self.arrays, groups)]
         if self.weigh(groups) > self.degraded_count:
-            groups = np.unique(groups)
+            groups = sort_distinct(groups)
         self._hit = [groups]
         self._hit_count = len(groups)
         return groups
@@ -435,7 +435,7 @@ class GroupTable:
 
     def under_replicated_chunks(self) -> int:
         """Count the data chunks whose replica set or stripe has a destroyed or unreadable member."""
-        groups = np.unique(np.concatenate([self._degraded(), *map(self.on_server, self._holding_down())]))
+        groups = sort_distinct(self._degraded(), *map(self.on_server, self._holding_down()))
         chunks = np.count_nonzero(self.arrays.lengths[groups], axis=1) if self.scheme.is_code else 1
         return int((chunks * self.weights_of(groups)).sum())
 
@@ -454,7 +454,7 @@ class GroupTable:
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_server, self._holding_down())])
         if self.counts.active_pieces:
             groups = np.concatenate([groups, self._degraded()])
-        return lost + int(table_loops.count_unavailable_chunks(self.arrays, np.unique(groups)))
+        return lost + int(table_loops.count_unavailable_chunks(self.arrays, sort_distinct(groups)))
 
     def recount(self) -> Recount:
         """Recompute the loss totals by a full table scan, independently of the index and running counters."""

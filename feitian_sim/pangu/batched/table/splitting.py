@@ -14,7 +14,7 @@ from itertools import pairwise
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
+from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import DEAD, IDLE, READABLE
@@ -66,7 +66,7 @@ class RowSplitter:
         if not len(rows) or not MIN_COPIED_ROWS <= missing_count // int(arrays.weights[rows].max()) < self._repair_rows:
             return None
         max_weight = max(1, missing_count // (_SURPLUS * self._repair_rows))
-        rows = np.unique(rows[(arrays.weights[rows] > max_weight) & (arrays.states[rows] == IDLE)])
+        rows = sort_distinct(rows[(arrays.weights[rows] > max_weight) & (arrays.states[rows] == IDLE)])
         if not len(rows):
             return None
         is_missing = arrays.disk_states[arrays.disks[rows]] >= DEAD
@@ -106,7 +106,7 @@ class RowSplitter:
         arrays = self._table.arrays
         view = self._view
         is_peer = (view.rack == view.rack[server]) & (view.power_domain == view.power_domain[server])
-        candidates = np.unique(np.concatenate([self._table.pieces_on(peer) for peer in np.flatnonzero(is_peer).tolist()]))
+        candidates = sort_distinct(*map(self._table.pieces_on, np.flatnonzero(is_peer).tolist()))
         candidates = candidates[candidates < self._dataset_rows]
         candidate_disks = arrays.disks[candidates]
         is_on_peer = np.r_[is_peer, False][arrays.server_of[candidate_disks]]
@@ -115,7 +115,7 @@ class RowSplitter:
         disks = np.empty((len(origins), self._table.scheme.width), dtype=np.int32)
         for piece in np.unique(pieces).tolist():
             is_donor = is_on_peer[:, piece] & (closed_counts == is_closed[:, piece])
-            donors = np.union1d(candidates[is_donor], rows[pieces == piece])
+            donors = sort_distinct(candidates[is_donor], rows[pieces == piece])
             wanted = np.flatnonzero(pieces[origins] == piece)
             # No donor is used twice before all are used once.
             turns, positions = np.divmod(np.arange(len(wanted)), len(donors))
