@@ -15,7 +15,7 @@ from pathlib import Path
 from statistics import mean
 from typing import NamedTuple
 
-from tests.tools.benchmarks.line import Line, timeout_s
+from tests.tools.benchmarks.line import Line, read_peak_bytes, timeout_s
 
 #: The CPU time of the comparison in the README of version 0.4.0, in stock SimPy timeouts: 64 s at 1.85 us.
 _UNIT_TIMEOUTS = 64 / 1.85e-6
@@ -52,7 +52,12 @@ class Emptiest(DistinctRacksPlacement):
             free = np.array([stream.choice(free) for _ in range(self.sample)])
         return int(free[np.argmin(view.used_ratio(free))])
 '''
-_MAIN = "from feitian_sim.cli.main import main; main()"
+_MAIN = """
+import atexit, shutil
+from feitian_sim.cli.main import main
+atexit.register(shutil.copyfile, "/proc/self/status", "status")
+main()
+"""
 
 
 class _Case(NamedTuple):
@@ -110,6 +115,6 @@ def _measure(case: _Case) -> tuple[float, int]:
         with subprocess.Popen(command, cwd=folder, stdout=sys.stderr) as child:
             _, status, usage = os.wait4(child.pid, 0)
             child.returncode = os.waitstatus_to_exitcode(status)
-    if child.returncode:
-        raise subprocess.CalledProcessError(child.returncode, command)
-    return usage.ru_utime + usage.ru_stime, usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024)
+        if child.returncode:
+            raise subprocess.CalledProcessError(child.returncode, command)
+        return usage.ru_utime + usage.ru_stime, read_peak_bytes(Path(folder, "status").read_text(encoding="utf-8"))

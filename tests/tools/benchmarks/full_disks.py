@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import resource
-import sys
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
@@ -12,7 +10,7 @@ from time import process_time
 
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.wiring import build
-from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s
+from tests.tools.benchmarks.line import TIMEOUT, Line, read_peak_bytes, timeout_s
 
 #: 60 % of a rack's 48 TB is 9.6 TB of data in three replicas.
 SCENARIO = """
@@ -60,8 +58,9 @@ def measured(racks: int = 50) -> tuple[float, int, float]:
     before_s, started_s = timeout_s(), process_time()
     ran = build(load_text(scenario(racks))).run()
     metrics = ran.metrics
-    spent_s, maximum = process_time() - started_s, resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    spent_s = process_time() - started_s
+    peak_bytes = read_peak_bytes()
     assert metrics["pangu.under_replicated_chunks_count"] == 0 < metrics["pangu.replicas_repaired_count"]
     reads = ran.tables.total("pangu.request_window", "requests")
     cost = spent_s / mean((before_s, timeout_s()))
-    return cost, maximum if sys.platform == "darwin" else maximum * 1024, reads
+    return cost, peak_bytes, reads

@@ -6,6 +6,7 @@ import gc
 import math
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
+from pathlib import Path
 from statistics import mean, median
 from time import process_time
 
@@ -61,6 +62,15 @@ def number(value: float) -> str:
 def ratio(yardstick: Callable[[], float], ours: Callable[[], float], rounds: int = 5) -> float:
     """How many times as fast as the yardstick: the median over paired rounds of seconds."""
     return median(yardstick() / ours() for _ in range(rounds))
+
+
+def read_peak_bytes(status: str | None = None) -> int:
+    """Return the peak resident memory from a ``/proc/PID/status``, by default of this process.
+
+    Not ``ru_maxrss``, which a process inherits from a larger parent.
+    """
+    status = status or Path("/proc/self/status").read_text(encoding="utf-8")
+    return 1024 * int(status.rpartition("VmHWM:")[2].split()[0])
 
 
 def timeout_s(rounds: int = 3) -> float:

@@ -10,10 +10,10 @@ from tempfile import TemporaryDirectory
 
 import pyarrow.parquet as pq
 
-from tests.tools.benchmarks.line import Line
+from tests.tools.benchmarks.line import Line, read_peak_bytes
 
-# Not ru_maxrss, which a process inherits from a larger parent. Both runs keep the plain flow solver: numba takes 130 MB
-# once, and only the longer run might load it. Neither caches columns: that cache is bounded, and long runs outgrow it.
+# Both runs keep the plain flow solver: numba takes 130 MB once, and only the longer run might load it. Neither caches
+# columns: that cache is bounded, and long runs outgrow it.
 # Arrow's default allocator keeps freed memory for a while, which moves the peak by more than the guard allows.
 _MEASURED = """
 import atexit, os, runpy
@@ -66,4 +66,4 @@ def peak(scenario: str, kind: str, duration_s: int) -> tuple[int, int]:
         command = [sys.executable, "-c", _MEASURED, "run", str(folder / "scenario.yaml"), *options]
         status = subprocess.run(command, capture_output=True, text=True, check=True).stdout
         (table,) = folder.glob(f"*/runs/base/*/facts/{kind}.parquet")
-        return pq.ParquetFile(table).metadata.num_rows, 1024 * int(status.rpartition("VmHWM:")[2].split()[0])
+        return pq.ParquetFile(table).metadata.num_rows, read_peak_bytes(status)

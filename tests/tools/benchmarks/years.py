@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import resource
-import sys
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
@@ -15,7 +13,7 @@ from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.paths import REPOSITORY
-from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
+from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, read_peak_bytes, timeout_s
 
 _EXAMPLE = REPOSITORY / "scenarios" / "pangu" / "ten-petabytes-year.yaml"
 _TENTH = ("cluster.machines_per_rack=4", "pangu.dataset.bytes=1PB")
@@ -67,6 +65,4 @@ def measure_year() -> tuple[float, float, int]:
     built_s = process_time()
     assert platform.run().metrics["pangu.groups_unaccounted_count"] == 0
     ended_s, yardstick_s = process_time(), mean((before_s, timeout_s()))
-    maximum = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    peak_bytes = maximum if sys.platform == "darwin" else maximum * 1024
-    return (built_s - started_s) / yardstick_s, (ended_s - built_s) / yardstick_s, peak_bytes
+    return (built_s - started_s) / yardstick_s, (ended_s - built_s) / yardstick_s, read_peak_bytes()
