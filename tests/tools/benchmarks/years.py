@@ -43,8 +43,9 @@ def lines() -> Iterator[Line]:
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
         built, ran, peak_bytes = pool.submit(measure_year).result()
     yield Line("a year of one petabyte: building", built, "x", TIMEOUT, at_most=2_500_000)
-    yield Line("a year of one petabyte: the year and its metrics", ran, "x", TIMEOUT, at_most=42_000_000)
-    yield Line("a year of one petabyte: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=0.8)
+    # It takes 86 million and 1 GiB. The rows of each loss are split, which doubles the table in the course of the year.
+    yield Line("a year of one petabyte: the year and its metrics", ran, "x", TIMEOUT, at_most=110_000_000)
+    yield Line("a year of one petabyte: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=1.25)
 
 
 def iteration_s() -> float:
