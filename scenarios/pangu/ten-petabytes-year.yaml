@@ -7,7 +7,7 @@ description: >-
   and a half years old, so that wear-out sets in halfway. A machine is down every 4.3 months, in nine cases of ten for
   less than the 15 minutes after which it is declared dead, and a rack every 10.2 years (Ford et al., OSDI 2010). Sector
   errors wait for the scrubber. Two racks are added after three months, and one is decommissioned after nine. The run
-  needs only four minutes and 2 GiB of memory, because each row of the table stands for many chunks. It can therefore miss a small
+  needs only seven minutes and 2 GiB of memory, because each row of the table stands for many chunks. It can therefore miss a small
   loss; `feitian durability` estimates the risk of one.
 seed: 42
 duration: 1year
@@ -57,7 +57,3 @@ expect:
   - pangu.replicas_unaccounted_count == 0
   - pangu.servers_joined_count == 80
   - pangu.drained_count == 40
-
-expected_warnings:
-  # The question is about repairs, for which weighted rows are accurate.
-  - only a sample of the chunks is simulated

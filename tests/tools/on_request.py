@@ -11,7 +11,7 @@ FULL_SIZE = ("pangu/placement",)
 ON_REQUEST = {
     "dayu/rolling-upgrade": "0.4.0",
     "pangu/first-year": "0.4.0",
-    "pangu/ten-petabytes-year": "0.4.0",
+    "pangu/ten-petabytes-year": "0.5.0",
     "platform/day-in-the-life": "0.3.0",
     "shennong/cost": "0.4.0",
     "shennong/detection": "0.4.0",
