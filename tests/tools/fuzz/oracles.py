@@ -111,7 +111,7 @@ class _Monitor:
         self._progress_s = process_time()
         self._deadline_s = self._progress_s + CASE_CPU_S
         self._collecting_since_s: float | None = None
-        #: The scheduler of batched copies that ran last, and its clock at the last check.
+        #: The scheduler of batched copies that is running, and its clock at the last check.
         self._scheduler: Scheduler | None = None
         self._copy_clock_ns = 0
 
@@ -150,7 +150,11 @@ class _Monitor:
 
         def watched_run_copies(scheduler: Scheduler) -> None:
             self._scheduler = scheduler
-            run_copies(scheduler)
+            try:
+                run_copies(scheduler)
+            finally:
+                # A finished run dissolves its scheduler.
+                self._scheduler = None
 
         def checked_run(platform: Platform, **options: Any) -> RunResult:
             result = run(platform, **options)
