@@ -1,8 +1,8 @@
-"""Names one limit of repair or of the load from mean metrics, for ``plan`` and ``durability``."""
+"""Names what repair waited for, or the busiest resource of the load, from mean metrics."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import itemgetter
 
@@ -10,14 +10,12 @@ from feitian_sim.experiments.results.usage import FULL
 from feitian_sim.hardware.bottleneck_metrics import metric_id
 from feitian_sim.hardware.resources import FLOW_CONTROL
 from feitian_sim.pangu.metrics import bottleneck as pangu
-from feitian_sim.pangu.repair_limits import DELAY, DISK_SEEKS, DISK_SPACE, DISKS, LIMITS, NO_TARGET, RATE, SERVERS, Limit
+from feitian_sim.pangu.repair_limits import DELAY, DISK_SPACE, LIMITS, NO_TARGET, SERVERS, WAITS, Limit
 from feitian_sim.runtime.subsystem import resource_types
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
 MAX_ELECTION_S = 10.0
-#: Halving a part of a copy's time of this share makes copies one and a half times as fast.
-_DOMINATES = 2 / 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,30 +45,12 @@ def _name_limits(*shares: tuple[Limit, float]) -> Bottleneck:
     )
 
 
-def _choose_limits(shares: Sequence[tuple[Limit, float]]) -> Bottleneck | None:
-    """Return the bottleneck of copies, given the share of the time of each limit, starting with those of the slots.
-
-    Slots that bind for most of the time are named, together with a limit that dominates the time of a copy.
-    """
-    slots = max(shares[:RATE], key=itemgetter(1))
-    # The disks count as one limit, under the name of their largest part.
-    disk_parts = shares[DISKS : DISK_SEEKS + 1]
-    disks = max(disk_parts, key=itemgetter(1))[0], min(1.0, sum(share for _, share in disk_parts))
-    other = max(disks, *shares[RATE:], key=itemgetter(1))
-    ranked = sorted((slots, other), key=itemgetter(1), reverse=True)
-    if slots[1] > 0.5:
-        if other[1] >= min(_DOMINATES, slots[1]):
-            return _name_limits(*ranked)
-        # What holds a slot for most of its time adds its keys.
-        named = _name_limits(slots)
-        return replace(named, other_keys=_name_limits(slots, other).other_keys) if other[1] > 0.5 else named
-    limit, share = ranked[0]
-    return _name_limits((limit, share)) if share > 0 and limit.key else None
-
-
 def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return what throttled repair for the longest time, or None if no repair was throttled."""
-    return _choose_limits([(limit, values.get(pangu.metric_id(limit), 0.0)) for limit in LIMITS])
+    """Return the longest wait of repair; None if copies ran for longer, or if no scenario key sets that wait."""
+    shares = [(LIMITS[wait], values.get(pangu.metric_id(LIMITS[wait]), 0.0)) for wait in WAITS]
+    running_ratio = 1 - sum(share for _, share in shares)
+    limit, share = max(shares, key=itemgetter(1))
+    return _name_limits((limit, share)) if share > running_ratio and limit.key else None
 
 
 def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:

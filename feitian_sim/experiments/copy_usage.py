@@ -243,7 +243,7 @@ def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
         text = f"Of {period}, {100 * found.share:.0f} % was due to {found.resource}"
         yield Remark("detection", text, (found.key, *found.other_keys))
     durations_s = run.tables.lookup(RepairLimited.kind, "limit", "duration_s")
-    total_s = sum(durations_s.get(limit.name, 0.0) for limit in limits.LIMITS[limits.RATE :])
+    total_s = sum(durations_s.values())
     for limit in _WAITS:
         ratio = run.values.get(metric_id(limits.LIMITS[limit]), 0.0)
         if ratio >= _MIN_WAIT_RATIO:

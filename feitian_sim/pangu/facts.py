@@ -112,7 +112,10 @@ class Repair(Fact):
 
 @fact("pangu.repair_limited", canonical=False)
 class RepairLimited(Fact):
-    """Emitted at the end of a run: how long a limit held back repairs that the master knew were needed."""
+    """Emitted at the end of a run: how long repairs that the master knew were needed waited for one reason.
+
+    The ``limit`` named ``running`` is the rest of their time, in which copies ran.
+    """
 
     limit: str
     duration_ns: int

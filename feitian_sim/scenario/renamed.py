@@ -183,6 +183,7 @@ METRICS: Mapping[str, str] = MappingProxyType(
         "shennong.named_ratio": "shennong.root_cause_top1_ratio",
     }
 )
+_READ_UTILISATION = "read the table of utilisation in the report of a run, or the facts pangu.copy_usage"
 #: Metric that no longer exists -> what to do instead.
 REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
     {
@@ -192,6 +193,21 @@ REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
         "pangu.kwh_per_tb_year": "divide hardware.energy_kwh, scaled to a year, by design.usable_bytes",
         "pangu.max_fill_ratio": "use design.usable_bytes, or pangu.layout_max_disk_ratio for the fullest disk",
         "pangu.moved_usd": "price pangu.repaired_bytes and pangu.moved_bytes; design.usd_per_tb_year leaves out traffic",
+        "pangu.repair_limit_clients_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_cluster_slots_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_core_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_decoding_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_disk_reads_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_disk_seeks_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_disk_writes_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_disks_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_dispatch_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_fabric_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_nics_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_rate_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_server_slots_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_uplinks_ratio": _READ_UTILISATION,
+        "pangu.repair_limit_zone_links_ratio": _READ_UTILISATION,
         "pangu.usable_at_limit_bytes": "use design.usable_bytes, which also leaves room to rebuild",
         "pangu.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",
         "pangu.zone_loss_ratio": "use design.tolerated_zones_count",

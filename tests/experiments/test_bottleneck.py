@@ -1,4 +1,4 @@
-"""The named bottleneck is the cause: relaxing it helps, and relaxing another limit does not."""
+"""The waits of repair have their reasons, and the busiest resource of a load is found."""
 
 from __future__ import annotations
 
@@ -25,56 +25,17 @@ from tests.support.utilisation import find_activity
 
 CASE = TEST_DATA / "metrics" / "repair-bottleneck.yaml"
 MODELS = ("explicit", "batched")
-CLUSTER, SERVER, RATE = (f"pangu.repair.{key}" for key in ("per_cluster", "per_server", "rate"))
-DISK, NIC, UPLINK, CORE = "cluster.machine.disk", "cluster.machine.nic", "cluster.network.uplink", "cluster.network.core"
-#: How a number is written for each key.
-VALUES = {
-    RATE: "{0}MB/s",
-    DISK: "{{capacity: 2TB, read_bandwidth: {0}MB/s, write_bandwidth: {0}MB/s}}",
-    **dict.fromkeys((NIC, UPLINK, CORE), "{0}Mbit/s"),
-}
-CODE = ("pangu.redundancy=rs-4-2", "cluster.racks=8", "pangu.dataset.bytes=80GiB")
+CLUSTER = "pangu.repair.per_cluster"
+DISK, NIC, UPLINK = "cluster.machine.disk", "cluster.machine.nic", "cluster.network.uplink"
 
 
 def repair(model: str, limits: dict[str, int], *overrides: str) -> tuple[Bottleneck | None, float]:
     """The bottleneck of the case with these limits, and the seconds from detection to the last repair."""
-    settings = [f"{key}={VALUES.get(key, '{0}').format(number)}" for key, number in limits.items()]
+    settings = [f"{key}={number}" for key, number in limits.items()]
     tables = build(load(CASE, [f"pangu.model={model}", *settings, *overrides])).run().tables
     values = measure(bottleneck_metrics.METRICS, tables)
-    shares = [share for metric, share in values.items() if "repair_limit" in metric and "slots" not in metric]
-    assert not shares or sum(shares) == pytest.approx(1)
     repairs = tables.columns("pangu.repair")
     return repair_bottleneck(values), float(repairs["time_s"].max() - repairs["queued_s"].min()) if repairs else 0.0
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("model", MODELS)
-@pytest.mark.parametrize(
-    ("key", "other", "limits", "overrides"),
-    [
-        (CLUSTER, SERVER, {CLUSTER: 2, SERVER: 2}, ()),
-        (SERVER, CLUSTER, {CLUSTER: 500, SERVER: 1}, ()),
-        (RATE, SERVER, {CLUSTER: 500, SERVER: 50, RATE: 2}, ()),
-        # In the next four all slots are taken and chunks wait for them, but more slots would not help.
-        (DISK, SERVER, {CLUSTER: 500, SERVER: 3, DISK: 10}, ("cluster.machine.disks=1",)),
-        (NIC, SERVER, {CLUSTER: 500, SERVER: 3, NIC: 100}, (f"{UPLINK}=10Gbit/s",)),
-        (UPLINK, SERVER, {CLUSTER: 500, SERVER: 2, UPLINK: 200}, ()),
-        (CORE, CLUSTER, {CLUSTER: 8, CORE: 200}, ()),
-        (SERVER, CLUSTER, {CLUSTER: 500, SERVER: 1}, CODE),
-        (UPLINK, SERVER, {CLUSTER: 500, SERVER: 4, UPLINK: 300}, CODE),
-    ],
-)
-def test_doubling_the_named_limit_shortens_the_repair(
-    model: str, key: str, other: str, limits: dict[str, int], overrides: tuple[str, ...]
-) -> None:
-    """A slot moves a chunk in 1.9 s + 67 MB / 50 MB/s = 3.2 s, or 21 MB/s; each tightened disk or link carries less."""
-    found, repair_s = repair(model, limits, *overrides)
-    assert found is not None
-    assert found.key.startswith(key)
-    assert other not in found.other_keys
-    assert found.share > 0.6
-    assert repair_s / repair(model, limits | {key: 2 * limits[key]}, *overrides)[1] > 1.5
-    assert repair_s / repair(model, limits | {other: 2 * limits[other]}, *overrides)[1] < 1.2
 
 
 @pytest.mark.slow
@@ -89,6 +50,7 @@ def test_waits_without_a_running_copy_have_their_reason(model: str) -> None:
     assert found is not None
     assert (found.key, found.share) == ("pangu.repair.delay", pytest.approx(600 / repair_s, rel=0.01))
     assert repair(model, {}, "faults=[]")[0] is None
+    assert repair(model, {CLUSTER: 2})[0] is None
 
 
 def test_the_pause_after_failed_copies_is_named() -> None:
@@ -223,7 +185,7 @@ def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("method", ["plain", "counting", "biasing"])
-def test_durability_names_the_limit_of_each_variant(method: str, tmp_path: Path) -> None:
+def test_durability_names_slow_detection_and_no_wait_of_running_copies(method: str, tmp_path: Path) -> None:
     """96 replicas take 96 x 3.2 s / 2 = 155 s on two slots, far less than a heartbeat timeout of 15 minutes."""
     overrides = (
         "faults=[{kind: machine-loss, rate: 100%/year, replace_after: 1h, target: {role: pangu.chunkserver, mode: all}}]",
@@ -232,7 +194,7 @@ def test_durability_names_the_limit_of_each_variant(method: str, tmp_path: Path)
         f"durability={{method: {method}, cycles: 2000, precision: 0.2}}",
     )
     document = durability(CASE, overrides=overrides, axes={CLUSTER: ("2", "500")}, runs=1, output=tmp_path).document
-    assert [variant["bottleneck"]["key"] for variant in document["variants"]] == [CLUSTER, SERVER]
+    assert [variant["bottleneck"] for variant in document["variants"]] == [None, None]
     assert "of the time at risk (pangu.heartbeat.timeout)" in str(document["variants"])
 
 
@@ -247,18 +209,3 @@ def test_durability_names_the_wait_for_a_replacement(tmp_path: Path) -> None:
     document = durability(CASE, overrides=overrides, runs=1, output=tmp_path).document
     assert document["variants"][0]["bottleneck"]["key"] == "faults.replace_after"
     assert "heartbeat" not in str(document["variants"])
-
-
-@pytest.mark.parametrize(("dispatch_ratio", "more"), [(0.4, ()), (0.55, ("pangu.repair.dispatch_cost",))])
-def test_a_cost_that_holds_the_slots_for_most_of_the_time_adds_its_key(
-    dispatch_ratio: float, more: tuple[str, ...]
-) -> None:
-    values = {"pangu.repair_limit_cluster_slots_ratio": 1.0, "pangu.repair_limit_dispatch_ratio": dispatch_ratio}
-    assert repair_bottleneck(values) == Bottleneck("cluster slots", 1.0, CLUSTER, more)
-
-
-def test_the_rate_limit_names_both_of_its_keys() -> None:
-    """If ``bandwidth`` is stated and lower, a higher ``rate`` changes nothing."""
-    limit = repair_bottleneck({"pangu.repair_limit_rate_ratio": 1.0})
-    assert limit is not None
-    assert (limit.key, *limit.other_keys) == ("pangu.repair.rate", "pangu.repair.bandwidth")

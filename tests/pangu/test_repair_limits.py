@@ -87,7 +87,7 @@ def test_latent_damage_waits_for_the_scrubber() -> None:
     assert "pangu.scrub.every" in list_shown_keys(result, "repair")
 
 
-@pytest.mark.parametrize(("repair_limit", "is_named"), [("rate", True), ("delay", False), ("servers", False)])
+@pytest.mark.parametrize(("repair_limit", "is_named"), [("retries", True), ("delay", False), ("servers", False)])
 def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(repair_limit: str, is_named: bool) -> None:
     values = {
         "pangu.time_at_risk_s": 420.0,

@@ -57,7 +57,7 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
 
 @pytest.mark.parametrize("old", REMOVED_METRICS)
 def test_a_removed_metric_is_an_error_with_its_remedy(old: str) -> None:
-    with pytest.raises(ValueError, match=r"was removed: .*design\.\w+"):
+    with pytest.raises(ValueError, match=r"was removed: .*(design\.\w+|pangu\.copy_usage)"):
         parse_expectation(f"{old} == 0", library())
 
 

@@ -132,7 +132,7 @@ class LossEstimator:
         # The same for data that is displaced while a domain is out, and the placements without domains.
         self._displaced_share = 0.0
         self._states: dict[tuple[tuple[int, ...], ...], State | None] = {}
-        # Of each probe, the time for which each limit of repair was binding.
+        # Of each probe, the time for which repair ran, or waited for each reason.
         self._probed_limits_s: list[tuple[float, ...]] = []
         self._probed_repairs: list[ProbedRepair] = []
 
@@ -384,7 +384,7 @@ class LossEstimator:
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
 
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
-        """Return the repair bottleneck behind a method's estimate, or None if there were no repairs.
+        """Return what the repairs behind a method's estimate waited for; None if they mostly ran, or there were none.
 
         Call this after :meth:`verdict`. For plain simulation of frequent failures it comes from the simulated runs.
         Otherwise it comes from the probes, and from the model of repairs that wait for a replacement server.
@@ -394,10 +394,10 @@ class LossEstimator:
         if method != "plain" and share > 0.5:
             return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER)
         if self.config.repair is not None:
-            return Bottleneck("stated time", 1.0, "durability.repair.time")
-        of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
-        of_probes = binding_limit(self._probed_limits_s)
-        found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
+            return None
+        of_runs_s = [outcome.limit_durations_s for outcome in self.outcomes if any(outcome.limit_durations_s)]
+        of_probes_s = [durations_s for durations_s in self._probed_limits_s if any(durations_s)]
+        found = binding_limit((of_runs_s or of_probes_s) if method == "plain" else (of_probes_s or of_runs_s))
         if (repairs := self.estimate_rare_repairs()) is not None:
             found = binding_limit([repairs.limit_shares])
         is_replaced = any(source.effect == "loss" and source.mean_replace_s < math.inf for source in self.faults.sources)

@@ -1,4 +1,4 @@
-"""Finds why data stays under-replicated in a durability study: repair limits or failure detection."""
+"""Finds why data stays under-replicated in a durability study: the waits of repair, or failure detection."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from feitian_sim.pangu.repair_limits import LIMITS, compute_shares
 
 
 def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
-    """Return the limit that throttled repair for the largest fraction of the time, averaged over simulations.
+    """Return the longest wait of repair, averaged over simulations; None if copies ran for longer.
 
-    ``durations_s`` has one row per simulation, with the time for which each of ``LIMITS`` throttled repair.
+    ``durations_s`` has one row per simulation, with the time of repair that counted for each of ``LIMITS``.
     """
     shares = [compute_shares(row) for row in durations_s if any(row)]
     if not shares:

@@ -63,13 +63,6 @@ class Moves:
         """Every move in progress, in the order of their start."""
         return list(self._running.values())
 
-    def reason_between(self, reader: int, target: int) -> Reason | None:
-        """Return the reason of moves in which both servers take part; None if there is none."""
-        reasons = (
-            reason for reason in self.throttles if self._outgoing[reason][reader] and self._incoming[reason][target]
-        )
-        return next(reasons, None)
-
     def count(self, reason: Reason) -> int:
         """Return the number of moves of this kind in progress."""
         return self._counts[reason]

@@ -1,4 +1,4 @@
-"""Metrics for the share of the time in which each limit bound repair (:mod:`..repair_limits`) or delayed detection."""
+"""Metrics for the share of the time in which repair waited (:mod:`..repair_limits`), or a loss was undetected."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import Metric, Tables, ratio
 from feitian_sim.pangu.facts import AtRisk, RepairConditions, RepairLimited, ServerDead
 from feitian_sim.pangu.metrics.recovery import DETECTIONS, find_risk_periods_s, list_detections_s
 from feitian_sim.pangu.move_facts import Balance
-from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, Limit, compute_shares
+from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, WAITS, Limit, compute_shares
 
 #: What keeps a loss undetected.
 TIMEOUT, SCAN, SCRUB = RISK_LIMITS = (
@@ -68,18 +68,17 @@ def _measure_risk_share(limit: Limit, tables: Tables) -> float | None:
 METRICS: tuple[Metric, ...] = (
     *(
         Metric(
-            metric_id(limit),
+            metric_id(LIMITS[number]),
             "ratio",
-            f"Share of the repair time, from detection on, in which this was a binding limit: {limit.label} "
-            f"({limit.key or 'for a readable source or the end of a write'}). A limit binds if relaxing it would "
-            "shorten the repair. Slots bind together with what takes the time of a copy; the shares of all other "
-            f"limits add up to 1 ({RepairLimited.kind}).",
+            f"Share of the repair time, from detection on, in which repair waited because of: {LIMITS[number].label} "
+            f"({LIMITS[number].key or 'for a readable source or the end of a write'}). In the time that no such wait "
+            f"takes, copies ran ({RepairLimited.kind}).",
             partial(_measure_repair_share, number),
-            label=f"repair bound by {limit.label}",
+            label=f"repair bound by {LIMITS[number].label}",
             category="share",
             sampled=number in (NO_TARGET, DELAY, SERVERS),
         )
-        for number, limit in enumerate(LIMITS)
+        for number in WAITS
     ),
     *(
         Metric(

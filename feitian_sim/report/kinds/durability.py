@@ -169,7 +169,7 @@ def _tabulate_limits(document: Part) -> Table:
         for variant in document["variants"]
         if (limit := variant.get("bottleneck"))
     ]
-    columns = ("variant" if document["axes"] else "scenario", "tightest limit of repair", "share of the time", "set by")
+    columns = ("variant" if document["axes"] else "scenario", "longest wait of repair", "share of the time", "set by")
     return Table(columns=columns, rows=rows, numeric=(2,), priority=Priority.OPTIONAL)
 
 

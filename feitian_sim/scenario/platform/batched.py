@@ -101,7 +101,7 @@ class Outcome:
     disks: Column | None = None
     #: For each of ``losses``, the number of newly lost groups. A lost stripe may lose more chunks later.
     lost_groups: tuple[int, ...] = ()
-    #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
+    #: The time for which repair ran, or waited for each reason (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
     limit_durations_s: tuple[float, ...] = ()
     #: Bytes that repairs, and moves of misplaced pieces, sent between zones.
     cross_zone_bytes: int = 0

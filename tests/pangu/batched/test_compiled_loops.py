@@ -107,9 +107,9 @@ def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: di
 def test_an_edit_to_an_inlined_function_changes_the_key_of_the_cache(tmp_path: Path) -> None:
     """That another key gives other code is tested on small loops, in tests/kernel/test_compiled.py."""
     copy = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
-    source, statement = copy / "pangu" / "repair_limits.py", "    total_ns = dispatch_ns + transfer_ns\n"
+    source, statement = copy / "pangu" / "dispatch.py", "    period_ns = max(1, 2 * mean_ns)\n"
     original, keys = source.read_text(), []
-    for inserted in ("", "    # A comment.\n", "    return NICS, NICS\n"):
+    for inserted in ("", "    # A comment.\n", "    return 0\n"):
         source.write_text(original.replace(statement, inserted + statement))
         keys.append(subprocess.check_output([sys.executable, "-c", PRINT_KEY], cwd=tmp_path))
     assert keys[0] == keys[1] != keys[2]

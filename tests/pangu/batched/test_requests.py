@@ -5,7 +5,6 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.pangu.repair_limits import CLIENTS
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support.pangu.batched_runs import MIB_S, ONE_CHUNK, ONE_DISK, SEEK_S, TWELVE, count, loaded, mean_s, reads, run
 
@@ -135,12 +134,10 @@ def test_clients_slow_a_repair_in_windows_and_in_durability_runs_and_are_named_a
         for rate, budget in ((1, 10**7), (360, 10**7), (360, 50_000))
     )
     assert whole[time] > 1.5 * idle[time]
-    assert whole["pangu.repair_limit_clients_ratio"] > 0.5 > idle["pangu.repair_limit_clients_ratio"]
     for name in (time, "pangu.repair_read_latency_s.p50", "pangu.repair_read_latency_s.p99"):
         assert windowed[name] == pytest.approx(whole[name], rel=0.2), name
     outcome = BatchedRuns(loaded([reads(360)], pangu, **given)).simulate(0)
     assert outcome.recovery_max_s == pytest.approx(whole[time], rel=0.3)
-    assert np.argmax(outcome.limit_durations_s) == CLIENTS
 
 
 def test_start_stop_and_limit_bound_a_load_and_unread_keys_are_named_as_left_out():

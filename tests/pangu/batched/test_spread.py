@@ -12,7 +12,6 @@ import pytest
 from feitian_sim.experiments.losses.estimator import LossEstimator, run_figures
 from feitian_sim.experiments.losses.figures import loss_figures
 from feitian_sim.pangu.batched.facts import Unavailable
-from feitian_sim.pangu.repair_limits import ZONE_LINKS
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -96,7 +95,6 @@ def test_repair_of_a_code_reads_two_pieces_in_its_zone_and_four_over_the_zone_li
     outcome, crossing = runs.simulate(0), int(runs.layout.held[0]) * 4 * CHUNK
     assert outcome.cross_zone_bytes == crossing
     assert outcome.recovery_max_s == pytest.approx(crossing / 10e6, rel=0.1)
-    assert np.argmax(outcome.limit_durations_s) == ZONE_LINKS
     metrics = build(scenario).run().metrics
     assert metrics["hardware.cross_zone_bytes"] == crossing
     assert metrics["hardware.cross_zone_usd"] == pytest.approx(crossing / 1e9 * 0.02)

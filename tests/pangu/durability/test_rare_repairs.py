@@ -25,7 +25,8 @@ def test_a_rare_rebuild_counts_and_only_a_slow_replacement_limits_it(replace_s: 
     assert figures["durability.repair_read_bytes"]["value"] == pytest.approx((rebuilt + 3) * 2 * PIECE_BYTES, rel=0.02)
     wait_s = (rebuilt * (replace_s + 291 * 1.8 / 2) + 3 * 1.8) / (rebuilt + 3)
     assert figures["durability.repair_after_detection_s"]["value"] == pytest.approx(wait_s, rel=0.1)
-    assert (document["bottleneck"]["key"] == "faults.replace_after") == is_limit
+    wait = document["bottleneck"]
+    assert (wait and wait["key"]) == ("faults.replace_after" if is_limit else None)
 
 
 @pytest.mark.parametrize(

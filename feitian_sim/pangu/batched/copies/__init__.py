@@ -14,7 +14,7 @@ In the loop:
 - :mod:`.loop`: the start and the end of a copy.
 - :mod:`.slots`: its slots, sources and disk.
 - :mod:`.sampling`: its target.
-- :mod:`.transfers`: its route, its bottleneck and its duration.
+- :mod:`.transfers`: its route and its duration.
 - :mod:`.shares` and :mod:`.stalls`: how other copies and clients slow it.
 - :mod:`.changes`: new speeds, new shares of the slots, and aborts.
 - :mod:`.heap`: the order of the running copies.

@@ -16,7 +16,7 @@ from feitian_sim.pangu.batched.copies.slots import (
     release_slots,
     take_slots,
 )
-from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, TIME_PARTS, WRITING, Copies, Copy, Lane
+from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, WRITING, Copies, Copy, Lane
 from feitian_sim.pangu.batched.copies.transfers import (
     estimate_next_event_ns,
     get_first_leg,
@@ -36,17 +36,15 @@ SHARE_STEP = 1.125
 
 
 @inlined
-def count_limits(copies: Copies, copy: Copy, change: int) -> None:
-    """Add a repair to the counts of its limits (``change`` 1), or remove it (-1)."""
-    if copy.lane == REPAIR:
-        copies.by_limit[copy.limit] += change * (TIME_PARTS - copy.dispatch_parts)
-        copies.by_limit[limits.DISPATCH] += change * copy.dispatch_parts
-        copies.by_limit[limits.SLOTS] += 0 if copy.is_saturated else change * TIME_PARTS
+def count_failing(copies: Copies, copy: Copy, change: int) -> None:
+    """If a copy is a failing repair, add it to their count (``change`` 1), or remove it (-1)."""
+    if copy.lane == REPAIR and copy.phase == FAILING:
+        copies.progress.failing_repairs += change
 
 
 def end_copy(table: Table, copies: Copies, copy: Copy) -> None:
     """Release all that a running copy holds."""
-    count_limits(copies, copy, -1)
+    count_failing(copies, copy, -1)
     release_legs(copies, copy)
     release_slots(table, copies, copy)
 
@@ -155,9 +153,7 @@ def update_transfers(table: Table, copies: Copies, divides_slots: bool) -> None:
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
         if copy.done_ratio < 1:
-            count_limits(copies, copy, -1)
             start_transfer(table, copies, copy)
-            count_limits(copies, copy, 1)
         first = get_first_leg(copies, copy)
         for number in range(first, first + copy.leg_count):
             set_rate(copies.links[copies.legs[number].link], copies.legs, now_ns)
@@ -211,13 +207,13 @@ def measure_running(copies: Copies, totals: Rows[Lane]) -> None:
 def _fail_repair(table: Table, copies: Copies, copy: Copy, has_timed_out: bool) -> None:
     """Stop the transfer of a repair, which keeps its slots until the master learns of its failure."""
     _add_moved_bytes(copies, copy, copies.aborted[REPAIR])
-    count_limits(copies, copy, -1)
+    count_failing(copies, copy, -1)
     release_legs(copies, copy)
     copy.is_reset = has_timed_out
     timeout_ns = max(0, find_timeout_ns(table, copies, copy))
     sent_ns = max(copies.progress.clock_ns, copy.started_ns + copy.dispatch_ns)
     start_failing(copy, copies.progress.clock_ns if has_timed_out else sent_ns + timeout_ns)
-    count_limits(copies, copy, 1)
+    count_failing(copies, copy, 1)
 
 
 def abort_copies(table: Table, copies: Copies) -> bool:

@@ -7,7 +7,6 @@ or until that server is declared dead. Its next copy avoids what does not answer
 from __future__ import annotations
 
 from feitian_sim.kernel.compiled import inlined
-from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.copies.slots import get_read_link
 from feitian_sim.pangu.batched.copies.state import FAILING, Copies, Copy, Outage
 from feitian_sim.pangu.batched.table.pieces import group_width
@@ -72,6 +71,3 @@ def start_failing(copy: Copy, due_ns: int) -> None:
     copy.transfer_end_ns = due_ns
     copy.idle_ns = 0
     copy.rounds = 1.0
-    copy.limit = limits.RETRIES
-    copy.dispatch_parts = 0
-    copy.is_saturated = True

@@ -10,7 +10,7 @@ from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.changes import (
     SHARE_STEP,
     abort_copies,
-    count_limits,
+    count_failing,
     end_copy,
     return_group,
     update_transfers,
@@ -43,7 +43,6 @@ from feitian_sim.pangu.batched.copies.state import (
     READ,
     READING,
     REPAIR,
-    TIME_PARTS,
     Copies,
     Copy,
     CopyProgress,
@@ -262,7 +261,7 @@ def _launch(table: Table, copies: Copies, copy: Copy, source_mask: int, missing:
         start_transfer(table, copies, copy)
     else:
         start_failing(copy, copy.started_ns + copy.dispatch_ns + timeout_ns)
-    count_limits(copies, copy, 1)
+    count_failing(copies, copy, 1)
     set_place(table, copy.group, RUNNING)
     push(copies, estimate_next_event_ns(copies, copy))
 
@@ -502,8 +501,8 @@ def _fail(table: Table, copies: Copies, copy: Copy) -> None:
 
 
 @compiled(lambda *_: 5)
-def account(progress: CopyProgress, by_limit: Ints, limit_ns: Floats, active: int) -> None:
-    """Attribute the time since the last call to the limits that constrained the ``active`` running repairs."""
+def account(progress: CopyProgress, limit_ns: Floats, active: int) -> None:
+    """Attribute the time since the last call to the ``active`` running repairs, or to the reason why repair waits."""
     span_ns = progress.clock_ns - progress.accounted_ns
     progress.accounted_ns = progress.clock_ns
     progress.active_ns += span_ns if progress.running_count else 0
@@ -511,16 +510,14 @@ def account(progress: CopyProgress, by_limit: Ints, limit_ns: Floats, active: in
     if waits_for == limits.STARTS or (waits_for > limits.SERVER_SLOTS and not active):
         limit_ns[waits_for] += span_ns
     elif active and span_ns:
-        part_ns = float(span_ns) / (active * TIME_PARTS)
-        if limits.CLUSTER_SLOTS <= waits_for <= limits.SERVER_SLOTS:
-            limit_ns[waits_for] += part_ns * by_limit[limits.SLOTS]
-        for limit in range(limits.RATE, limits.NO_TARGET):
-            limit_ns[limit] += part_ns * by_limit[limit]
+        failing_ns = float(span_ns) * progress.failing_repairs / active
+        limit_ns[limits.RETRIES] += failing_ns
+        limit_ns[limits.RUNNING] += span_ns - failing_ns
 
 
 @inlined
 def _account(copies: Copies) -> None:
-    account(copies.progress, copies.by_limit, copies.limit_ns, copies.lanes[REPAIR].active)
+    account(copies.progress, copies.limit_ns, copies.lanes[REPAIR].active)
 
 
 @inlined
@@ -591,9 +588,7 @@ def _handle_due_copy(table: Table, copies: Copies) -> bool:
     # Later copies may have slowed it down.
     due_ns = estimate_next_event_ns(copies, copy)
     if due_ns <= copies.progress.clock_ns and copy.phase == READING:
-        count_limits(copies, copy, -1)
         start_write(table, copies, copy)
-        count_limits(copies, copy, 1)
         due_ns = estimate_next_event_ns(copies, copy)
     if due_ns > copies.progress.clock_ns:
         push(copies, due_ns)

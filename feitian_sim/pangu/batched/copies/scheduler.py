@@ -193,14 +193,14 @@ class Scheduler:
         return float(self._table.counts.open_groups / copies_per_ns)
 
     def limit_durations_s(self) -> tuple[float, ...]:
-        """Return the seconds for which each of :data:`..repair_limits.LIMITS` has been the bottleneck so far."""
+        """Return the seconds of repair that have counted for each of :data:`..repair_limits.LIMITS` so far."""
         self._account()
         return tuple((self.copies.limit_ns / SECOND).tolist())
 
     def _account(self) -> None:
         copies = self.copies
         self._progress.clock_ns = self.clock_ns
-        loop.account(copies.progress, copies.by_limit, copies.limit_ns, self.lanes[REPAIR].active)
+        loop.account(copies.progress, copies.limit_ns, self.lanes[REPAIR].active)
 
     def _idle_waits_for(self) -> int:
         """Return the limit that blocks waiting repairs while no repair is running."""
@@ -420,7 +420,7 @@ class Scheduler:
             self._set_wake()
             if has_stopped:
                 self._sim.call_at(self.clock_ns + self.copies.settings.stall_timeout_ns, self._abort_stalled)
-            elif has_changes and self.copies.by_limit[repair_limits.RETRIES]:
+            elif has_changes and self._progress.failing_repairs:
                 self._sim.call_at(self.clock_ns, self._abort_stalled)
         self.speeds.clear_flags()
 

@@ -12,9 +12,8 @@ from typing import TypeVar
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
 from feitian_sim.kernel.compiled import inlined
-from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.arrays import Floats
-from feitian_sim.pangu.batched.copies.state import TARGET, ClientLoad, Copies, Copy, Leg
+from feitian_sim.pangu.batched.copies.state import NIC_LINK, TARGET, ClientLoad, Copies, Copy, Leg
 from feitian_sim.pangu.batched.table.pieces import count_bits
 
 #: Shares of time stay between these, so that neither an idle nor a saturated link divides by zero.
@@ -205,7 +204,7 @@ def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
     nics = 0
     for position in range(copy.leg_count):
         total_ns += copies.clients[_get_leg(copies, copy, position).own_link].message_wait_ns
-        nics += int(_get_leg(copies, copy, position).limit == limits.NICS)
+        nics += int(_get_leg(copies, copy, position).link_kind == NIC_LINK)
     return _NIC_CROSSINGS * total_ns / max(1, nics)
 
 

@@ -32,8 +32,8 @@ UP, DOWN = range(2)
 NO_LINK = -1
 #: The ``Leg.side`` of the links that lead to the target, which the flows from all sources share.
 TARGET = -1
-#: A copy's time is divided among its limits in this many parts, so that their sums have no rounding errors.
-TIME_PARTS = 1 << 16
+#: Values of ``Leg.link_kind``. The links of switches are uplinks, the core and zone links.
+DISK_LINK, NIC_LINK, SWITCH_LINK = range(3)
 
 
 class CopySettings(Record):
@@ -65,8 +65,6 @@ class CopySettings(Record):
     disk_quantum_bytes: int
     #: Whether disks serve small requests and the quanta of transfers in order of arrival: traffic has no classes.
     is_in_order: bool
-    #: The limit that links between switches count as (:mod:`feitian_sim.pangu.repair_limits`).
-    uplink_limit: int
     #: The rows of ``Copies.legs`` that each copy has.
     max_legs: int
     #: Whether a server may hold several pieces of a group.
@@ -114,6 +112,8 @@ class CopyProgress(Record):
     #: The number of the busy period, which lasts while copies wait or run, and the time in it in which some have run.
     busy_period: int
     active_ns: int
+    #: The running repairs in the phase ``FAILING``.
+    failing_repairs: int
     #: What groups wait for while no repair runs.
     idle_waits_for: int
     #: Whether copies have legs in the network. They need none while it cannot limit them.
@@ -251,11 +251,8 @@ class Copy(Record):
     #: The dispatch costs between the rounds, and what one exceeds ``CopySettings.lead_ns`` by, which may be negative.
     between_ns: int
     idle_ns: int
-    #: The expected time of all transfers without other copies, and with them; each with the limit that sets it.
-    alone_ns: int
-    slowest_limit: int
+    #: The expected time of all transfers beside other copies.
     shared_ns: int
-    busiest_limit: int
     #: The factor by which its reads take longer, because clients stall it on each link at other times.
     stretch: float
     #: The share of that time for which it then waits for its last source. The others have freed their links.
@@ -263,10 +260,6 @@ class Copy(Record):
     #: The share of the time for which small requests stall it, and the share of its rate that they leave at least.
     stalled_ratio: float
     owed_ratio: float
-    #: The limit of its transfer; the ``TIME_PARTS`` that go to its dispatch cost instead; whether more slots are futile.
-    limit: int
-    dispatch_parts: int
-    is_saturated: bool
 
 
 class Link(Record):
@@ -349,9 +342,9 @@ class Leg(Record):
     use: float
     #: 0 while it is active.
     end_ns: int
-    #: Its duration without other transfers, and the limit that its link counts as.
+    #: Its duration without other transfers.
     alone_ns: int
-    limit: int
+    link_kind: int
 
 
 class RackSlots(Record):
@@ -470,8 +463,7 @@ class Copies(NamedTuple):
     lanes: Rows[Lane]
     #: By lane, the bytes that aborted copies had moved.
     aborted: Rows[Lane]
-    #: The ``TIME_PARTS`` of the running repairs by limit, and the time for which each limit was binding.
-    by_limit: Ints
+    #: The time of repair that has counted for each of :data:`feitian_sim.pangu.repair_limits.LIMITS`.
     limit_ns: Floats
     #: The parts of ``Lane.progress_ns`` in which copies waited for each limit, [lanes, limits].
     waited_ns: Ints

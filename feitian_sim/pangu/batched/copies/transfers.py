@@ -1,4 +1,4 @@
-"""The transfer of a copy: its route, its legs, its bottleneck, and when it ends.
+"""The transfer of a copy: its route, its legs, and when it ends.
 
 A fixed lead precedes the transfer and the rest of the dispatch cost follows it, so transfers start in the order of their
 copies. The links run ahead by that lead, so a small copy whose cost is below it still ends after its legs.
@@ -15,7 +15,6 @@ import math
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.turns import limit_segment_bytes
 from feitian_sim.kernel.compiled import inlined
-from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.copies.shares import (
     STALLED_NS,
     add_leg,
@@ -28,22 +27,23 @@ from feitian_sim.pangu.batched.copies.shares import (
 )
 from feitian_sim.pangu.batched.copies.stalls import compute_stretch, estimate_message_wait_ns
 from feitian_sim.pangu.batched.copies.state import (
+    DISK_LINK,
     DOWN,
     FAILING,
     HEAD,
+    NIC_LINK,
     NO_LINK,
     READ,
     READING,
     REPAIR,
     STREAMING,
+    SWITCH_LINK,
     TARGET,
-    TIME_PARTS,
     UP,
     WRITE,
     WRITING,
     Copies,
     Copy,
-    Link,
 )
 from feitian_sim.pangu.batched.table.pieces import count_bits, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import Table
@@ -99,14 +99,7 @@ def _can_pool(copies: Copies, link_number: int) -> bool:
     return link.pool != link_number and link.capacity * pool.members > _STRAGGLER_RATIO * pool.capacity > 0
 
 
-@inlined
-def _name_contention(link: Link, limit: int) -> int:
-    """Return the limit to name for a wait on a link: the clients if they take more of it than other copies do."""
-    on_same_link = 1 + (link.copy_count - 1) / link.members
-    return limits.CLIENTS if link.available_ratio * on_same_link < 1 else limit
-
-
-def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit: int) -> int:
+def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, link_kind: int) -> int:
     """Start a copy's leg on a link, and return its row. ``size_bytes``: of one real copy.
 
     A disk's head also seeks once for each piece, as for a bulk transfer in the explicit model. That of the target also
@@ -140,13 +133,12 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
         seek_bytes += int(link.positioning_bytes * link.positioning_spread * deviation)
     leg.work_bytes = copy.rounds * max(1, size_bytes + seek_bytes)
     leg.seek_ratio = seek_bytes / max(1, size_bytes + seek_bytes)
-    is_on_disk = limit in (limits.DISKS, limits.DISK_READS, limits.DISK_WRITES)
-    is_access = is_on_disk and size_bytes <= copies.settings.disk_quantum_bytes
+    is_access = link_kind == DISK_LINK and size_bytes <= copies.settings.disk_quantum_bytes
     leg.access_bytes = size_bytes + link.positioning_bytes if is_access else 0
     copies.links[own_link].started_bytes += leg.streams * leg.work_bytes
     commit_bytes = link.positioning_bytes * leg.commit_seeks
     copies.links[own_link].access_bytes += leg.streams * copy.rounds * (leg.access_bytes + commit_bytes)
-    leg.limit = limit
+    leg.link_kind = link_kind
     add_leg(link, copies.legs, number, copy.transfer_start_ns)
     leg.alone_ns = compute_duration_ns(leg.work_bytes * link.members, link.rate)
     link.copy_count += leg.streams
@@ -163,21 +155,12 @@ def _predict_shared_ns(copies: Copies, copy: Copy, number: int) -> int:
     return max(steady_ns, _estimate_leg_ns(copies, copy, number))
 
 
-def _cross(copies: Copies, copy: Copy, link_number: int, size_bytes: int, limit: int) -> None:
-    """Add a link to a copy's transfer. ``limit``: what to name if it is the copy's slowest or busiest link."""
+def _cross(copies: Copies, copy: Copy, link_number: int, size_bytes: int, link_kind: int) -> None:
+    """Add a link to a copy's transfer."""
     if link_number == NO_LINK or not size_bytes:
         return
-    number = _start_leg(copies, copy, link_number, size_bytes, limit)
-    leg = copies.legs[number]
-    link = copies.links[leg.link]
-    hardware_ns = int(leg.alone_ns * link.available_ratio)
-    if hardware_ns > copy.alone_ns:
-        copy.alone_ns = hardware_ns
-        copy.slowest_limit = limit
-    shared_ns = _predict_shared_ns(copies, copy, number)
-    if shared_ns > copy.shared_ns:
-        copy.shared_ns = shared_ns
-        copy.busiest_limit = _name_contention(link, limit)
+    number = _start_leg(copies, copy, link_number, size_bytes, link_kind)
+    copy.shared_ns = max(copy.shared_ns, _predict_shared_ns(copies, copy, number))
 
 
 def release_legs(copies: Copies, copy: Copy) -> None:
@@ -255,15 +238,15 @@ def _cross_from_source(table: Table, copies: Copies, copy: Copy, piece: int) -> 
     server = int(table.server_of[disk])
     target = copy.gatherer
     size_bytes = piece_size(table, copy.group, piece)
-    _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, limits.DISK_READS)
-    _cross(copies, copy, int(copies.disk_links[disk, HEAD]), size_bytes, limits.DISKS)
+    _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, DISK_LINK)
+    _cross(copies, copy, int(copies.disk_links[disk, HEAD]), size_bytes, DISK_LINK)
     if not copies.progress.has_network_legs or server == target:
         return
-    _cross(copies, copy, int(copies.nic_links[server, UP]), size_bytes, limits.NICS)
+    _cross(copies, copy, int(copies.nic_links[server, UP]), size_bytes, NIC_LINK)
     if copies.rack[server] != copies.rack[target]:
-        _cross(copies, copy, _choose_uplink(copies, copy, server, UP), size_bytes, copies.settings.uplink_limit)
+        _cross(copies, copy, _choose_uplink(copies, copy, server, UP), size_bytes, SWITCH_LINK)
     if copies.zone[server] != copies.zone[target]:
-        _cross(copies, copy, int(copies.zone_links[copies.zone[server], UP]), size_bytes, limits.ZONE_LINKS)
+        _cross(copies, copy, int(copies.zone_links[copies.zone[server], UP]), size_bytes, SWITCH_LINK)
 
 
 def _cross_to_target(table: Table, copies: Copies, copy: Copy) -> None:
@@ -276,11 +259,10 @@ def _cross_to_target(table: Table, copies: Copies, copy: Copy) -> None:
     cross_rack_bytes = copy.cross_rack_bytes // copy.weight
     cross_zone_bytes = copy.cross_zone_bytes // copy.weight
     _add_hop(copies, copy, target, last, copy.written_bytes)
-    # The NIC comes first and so wins a tie: by default, the uplink of a rack of one machine follows it.
-    _cross(copies, copy, int(copies.nic_links[target, DOWN]), sent_bytes, limits.NICS)
-    _cross(copies, copy, copies.settings.core_link, cross_rack_bytes, limits.CORE)
-    _cross(copies, copy, _choose_uplink(copies, copy, target, DOWN), cross_rack_bytes, copies.settings.uplink_limit)
-    _cross(copies, copy, int(copies.zone_links[copies.zone[target], DOWN]), cross_zone_bytes, limits.ZONE_LINKS)
+    _cross(copies, copy, int(copies.nic_links[target, DOWN]), sent_bytes, NIC_LINK)
+    _cross(copies, copy, copies.settings.core_link, cross_rack_bytes, SWITCH_LINK)
+    _cross(copies, copy, _choose_uplink(copies, copy, target, DOWN), cross_rack_bytes, SWITCH_LINK)
+    _cross(copies, copy, int(copies.zone_links[copies.zone[target], DOWN]), cross_zone_bytes, SWITCH_LINK)
 
 
 def _get_forward_link(copies: Copies, copy: Copy, target: int, hop: int) -> int:
@@ -300,15 +282,8 @@ def _get_forward_link(copies: Copies, copy: Copy, target: int, hop: int) -> int:
 
 
 @inlined
-def _get_forward_limit(copies: Copies, hop: int) -> int:
-    if hop < 4:
-        return limits.NICS if hop < 2 else copies.settings.uplink_limit
-    return limits.CORE if hop == 4 else limits.ZONE_LINKS
-
-
-@inlined
-def _get_write_limit(kind: int) -> int:
-    return limits.DISK_WRITES if kind == WRITE else limits.DISKS
+def _get_forward_kind(hop: int) -> int:
+    return NIC_LINK if hop < 2 else SWITCH_LINK
 
 
 def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
@@ -325,7 +300,7 @@ def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
         if link != NO_LINK and copies.links[link].capacity > 0:
             links_ns = max(links_ns, compute_duration_ns(rounds * size_bytes, copies.links[link].capacity))
             if copy.phase == STREAMING:
-                _cross(copies, copy, link, size_bytes, _get_forward_limit(copies, hop))
+                _cross(copies, copy, link, size_bytes, _get_forward_kind(hop))
     copy.decode_ns += max(links_ns, int(rounds * size_bytes * 8e9 / copy.rate_bps))
     if copy.phase == READING:
         copy.decode_ns -= max(0, links_ns - copy.write_ns)
@@ -456,46 +431,6 @@ def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
 
 
 @inlined
-def _find_saturated_limit(copies: Copies, copy: Copy, total_ns: float) -> int:
-    """Return the limit of a copy's most used link if that is saturated up to the copy's end in ``total_ns``."""
-    limit = limits.NONE
-    max_busy_ns = limits.SATURATED * (copies.progress.active_ns + total_ns)
-    first = get_first_leg(copies, copy)
-    for number in range(first, first + copy.leg_count):
-        leg = copies.legs[number]
-        link = copies.links[leg.link]
-        if link.busy_ns + total_ns > max_busy_ns:
-            pending_ns = min(total_ns, float(compute_duration_ns(link.backlog_bytes, link.capacity)))
-            busy_ns = link.busy_ns - link.earlier_busy_ns + pending_ns
-            if busy_ns > max_busy_ns:
-                limit = leg.limit
-                max_busy_ns = busy_ns
-    return limit
-
-
-def _name_bottleneck(copies: Copies, copy: Copy) -> None:
-    """Set the limits that bind a copy. The longest of reading, decoding and writing stands for all three."""
-    # While it streams, the commits are part of a leg.
-    serial_ns = copy.decode_ns + copy.write_ns + (0 if copy.phase == STREAMING else copy.commit_ns)
-    slowest_limit = limits.DISK_WRITES if copy.write_ns > copy.alone_ns else copy.slowest_limit
-    stage_ns = max(copy.alone_ns, copy.write_ns)
-    if copy.needs_decoding and copy.rounds * copy.read_bytes * 8e9 / copies.settings.coding_bps / copy.weight > stage_ns:
-        slowest_limit = limits.DECODING
-    dispatch_ns = copy.rounds * copy.dispatch_ns
-    transfer_ns = float(copy.shared_ns + serial_ns)
-    saturated_limit = _find_saturated_limit(copies, copy, dispatch_ns + transfer_ns)
-    limit, is_saturated = limits.find_transfer_limit(
-        dispatch_ns, transfer_ns, float(copy.alone_ns + serial_ns), slowest_limit, copy.busiest_limit, saturated_limit
-    )
-    head = copies.disk_links[copy.target_disk, HEAD]
-    stream_seek_ns = 0 if head == NO_LINK else copies.links[head].stream_seek_ns
-    seek_ratio = (copy.rounds * copies.seek_ns[copy.target_disk] + copy.commit_ns) / stage_ns
-    copy.limit = limits.separate_seeks(limit, seek_ratio, copy.shared_ns / copy.alone_ns, stream_seek_ns)
-    copy.is_saturated = is_saturated
-    copy.dispatch_parts = 0 if is_saturated else int(TIME_PARTS * dispatch_ns / (dispatch_ns + transfer_ns))
-
-
-@inlined
 def _stretch(copy: Copy, duration_ns: int) -> int:
     return duration_ns + int(min(float(STALLED_NS), (copy.stretch - 1) * duration_ns))
 
@@ -513,15 +448,12 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
         leg = copies.legs[number]
         leg.alone_ns = _stretch(copy, leg.alone_ns)
         stretch_leg(copies.links[leg.link], copies.legs, number, copy.transfer_start_ns, copy.stretch)
-    stalled_ns = _stretch(copy, copy.shared_ns)
-    if stalled_ns - copy.shared_ns > copy.shared_ns - copy.alone_ns:
-        copy.busiest_limit = limits.CLIENTS
-    copy.shared_ns = stalled_ns
+    copy.shared_ns = _stretch(copy, copy.shared_ns)
     copies.progress.transfer_ratio = copy.shared_ns / (copy.shared_ns + copy.rounds * copy.dispatch_ns)
 
 
 def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
-    """Start the legs for the ``remaining`` real copies, as many at once as there are slots, and name the bottleneck."""
+    """Start the legs for the ``remaining`` real copies, as many at once as there are slots."""
     # Copies that are partly done keep their slots.
     parallel = min(copy.slots, max(copy.remaining, copy.parallel))
     copy.parallel = max(1.0, int(parallel * _PARALLEL_STEPS) / _PARALLEL_STEPS)
@@ -532,10 +464,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     read_bytes = copy.read_bytes // copy.weight
     round_ns = copies.seek_ns[copy.target_disk] + copy.max_read_bytes * 8e9 / copy.rate_bps
     copy.min_ns = max(1, int(copy.rounds * round_ns))
-    copy.alone_ns = copy.min_ns
     copy.shared_ns = copy.min_ns
-    copy.slowest_limit = limits.RATE
-    copy.busiest_limit = limits.RATE
     copy.decode_ns = 0
     copy.write_ns = 0
     unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
@@ -563,36 +492,31 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
             _add_forwarding(table, copies, copy)
     for kind in range(WRITE, HEAD + 1 if copy.phase == STREAMING else WRITE):
         link = int(copies.disk_links[copy.target_disk, kind])
-        _cross(copies, copy, link, copy.written_bytes // copy.weight, _get_write_limit(kind))
+        _cross(copies, copy, link, copy.written_bytes // copy.weight, DISK_LINK)
     if not copy.needs_decoding:
         _apply_stalls(copies, copy)
-    _name_bottleneck(copies, copy)
 
 
 def start_write(table: Table, copies: Copies, copy: Copy) -> None:
-    """Start writing a piece that has been read and decoded, and name the bottleneck again."""
+    """Start writing a piece that has been read and decoded."""
     copy.phase = WRITING
     copy.late_ratio = 0.0
     copy.transfer_start_ns = get_link_time_ns(copies)
     copy.remaining = 1.0
     copy.rounds = 1.0
-    read_wait_ns = copy.shared_ns - copy.alone_ns
     write_wait_ns = 0
     _add_sync_wait(copies, copy)
     for kind in range(WRITE, HEAD + 1):
         link = int(copies.disk_links[copy.target_disk, kind])
         if link != NO_LINK:
-            number = _start_leg(copies, copy, link, copy.written_bytes, _get_write_limit(kind))
+            number = _start_leg(copies, copy, link, copy.written_bytes, DISK_LINK)
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
-            if write_wait_ns > read_wait_ns:
-                copy.busiest_limit = _name_contention(copies.links[link], _get_write_limit(kind))
     for hop in range(_FORWARD_HOPS if copies.settings.has_gatherers else 0):
         link = _get_forward_link(copies, copy, int(table.server_of[copy.target_disk]), hop)
         if link != NO_LINK:
-            number = _start_leg(copies, copy, link, copy.written_bytes, _get_forward_limit(copies, hop))
+            number = _start_leg(copies, copy, link, copy.written_bytes, _get_forward_kind(hop))
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
     copy.shared_ns += write_wait_ns
-    _name_bottleneck(copies, copy)
 
 
 def _estimate_leg_ns(copies: Copies, copy: Copy, number: int) -> int:

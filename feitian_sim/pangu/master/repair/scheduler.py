@@ -71,9 +71,8 @@ class RepairScheduler:
         self.targets = TargetChooser(
             config=config, chunks=chunks, planner=planner, slots=self.slots, failures=self.failures, stream=stream
         )
-        #: How the data for a missing piece of a stripe moves, and the last such clone.
+        #: How the data for a missing piece of a stripe moves.
         self.plan: RepairPlan = DirectRepair()
-        self.last_rebuild: Clone | None = None
         #: The limit when the last clone took its slots. Its command may be sent later, after servers have died.
         self.limit_at_last_start = 0
         # The entries of the queues when none could start. They are scanned again only after a clone has ended, a server
@@ -391,8 +390,6 @@ class RepairScheduler:
             disk=disk,
         )
         self.slots.take(clone)
-        if stripe is not None:
-            self.last_rebuild = clone
         self.limit_at_last_start = self.limit
         self._last_wait = None
         return clone
