@@ -40,8 +40,8 @@ that reaches the limit, and says if today's data exceeds the usable capacity."""
 ## Chance of a loss
 
 The chance and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each chance.
-Repairs scatter copysets, so the chance in a power outage is repeated for an aged layout. That can be lower if machines
-have one disk, since without a rebalancer a new disk stays nearly empty.""",
+The chances are for the layout as placed. Repairs can scatter copysets, which raises the chance of a loss
+in a power outage.""",
     "design.disk_at_risk_s": """\
 ## Repair
 

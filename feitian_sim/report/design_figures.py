@@ -27,7 +27,7 @@ _LAST_POWER = 1
 _FIRST_POWERS = (-9, -3)
 _POINTS_PER_DECADE = 5
 _YEARLY_ROW = "design.yearly_loss_ratio"
-_OUTAGE_ROWS = {"as placed": "design.outage_loss_ratio", "with 5 % of disks replaced": "design.aged_outage_loss_ratio"}
+_OUTAGE_ROW = "design.outage_loss_ratio"
 _PLAIN = Scale(1.0, "")
 _CURVE_POINTS = 121
 _MARKERS_PER_LINE = 4
@@ -131,9 +131,9 @@ def combine_chances(yearly_ratio: float, outage_ratio: float, outages_per_year: 
     return chances
 
 
-def _get_chances(column: Column, outage_row: str) -> tuple[float, float] | None:
+def _get_chances(column: Column) -> tuple[float, float] | None:
     """Return the chances for a year and an outage; None if one is unknown or both are 0, which no log axis shows."""
-    yearly, outage = (cell.value if (cell := column.cells.get(row)) else None for row in (_YEARLY_ROW, outage_row))
+    yearly, outage = (cell.value if (cell := column.cells.get(row)) else None for row in (_YEARLY_ROW, _OUTAGE_ROW))
     if yearly is None or outage is None or not (yearly or outage):
         return None
     return yearly, outage
@@ -150,40 +150,32 @@ def _choose_outage_counts(chances: Iterable[tuple[float, float]]) -> Floats:
 
 def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
     """Draw the chance of a loss in a year against the assumed number of power outages in it."""
-    known = [
-        (name, design, pair)
-        for name, row in _OUTAGE_ROWS.items()
-        for design in designs
-        if (pair := _get_chances(design.column, row))
-    ]
-    counts = _choose_outage_counts(pair for _, _, pair in known)
-    curves: dict[str, list[tuple[_Design, Series]]] = {}
-    for name, design, pair in known:
-        curves.setdefault(name, []).append((design, Series(counts, combine_chances(*pair, counts))))
-    if not curves:
+    known = [(design, pair) for design in designs if (pair := _get_chances(design.column))]
+    if not known:
         return Omitted("no design has a chance of a loss both for a year and for a power outage")
-    names = layout.select(list(curves))
-    builder = layout.create_builder(len(names), 2.2, columns=len(names))
+    counts = _choose_outage_counts(pair for _, pair in known)
+    curves = [(design, Series(counts, combine_chances(*pair, counts))) for design, pair in known]
+    (panel_name,) = layout.select(["as placed"])
+    builder = layout.create_builder(1, 2.2, columns=1)
     builder.label_break = " "
-    chances = np.concatenate([series.y for name in names for _, series in curves[name]])
-    drawn = [design for design in designs if any(design is other for name in names for other, _ in curves[name])]
+    chances = np.concatenate([series.y for _, series in curves])
+    drawn = [design for design, _ in known]
     with paper_style():
         _add_legend(builder, drawn)
-        for name in names:
-            panel = builder.panel(name, _PLAIN, _PLAIN, "chance of a loss in a year")
-            _draw_lines(panel, curves[name])
-            panel.axes.set(xscale="log", xlim=(counts[0], counts[-1]))
-            builder.mark("one outage a year", panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7))
-            panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))
-            panel.axes.yaxis.set_minor_formatter(NullFormatter())
-            panel.axes.set(title=f"layout {name}", xlabel="assumed power outages per year")
+        panel = builder.panel(panel_name, _PLAIN, _PLAIN, "chance of a loss in a year")
+        _draw_lines(panel, curves)
+        panel.axes.set(xscale="log", xlim=(counts[0], counts[-1]))
+        builder.mark("one outage a year", panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7))
+        panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))
+        panel.axes.yaxis.set_minor_formatter(NullFormatter())
+        panel.axes.set(title=f"layout {panel_name}", xlabel="assumed power outages per year")
     caption = (
         "The table's chance for a year, combined with that for each of n outages: 1 - (1 - year)(1 - outage)^n. An "
         f"outage destroys each machine with a chance of {format_quantity(table.assumptions.outage_loss_ratio, 'ratio')}. "
         "Read it at your site's number of outages. Where a line is level, other failures decide. A design with rarer "
         "losses usually has larger ones: see the table."
     )
-    rows = (_YEARLY_ROW, *_OUTAGE_ROWS.values())
+    rows = (_YEARLY_ROW, _OUTAGE_ROW)
     if bounded := [name for name, _, column in drawn if any(_is_lower_bound(column, row) for row in rows)]:
         caption += f" Only a lower bound: {join_words(bounded)}."
     if undrawn := [design.name for design in designs if design not in drawn]:

@@ -84,13 +84,6 @@ def _list_groups(table: DesignTable) -> Iterator[list[_Line]]:
     yield [
         _Line("design.outage_loss_ratio", "loss in a power outage", is_chance=True),
         _Line("design.outage_loss_bytes", "size of a loss in a power outage", "size of a loss"),
-        _Line(
-            "design.aged_outage_loss_ratio",
-            "loss in a power outage with 5 % of disks replaced",
-            "with 5 % of disks replaced",
-            is_chance=True,
-            shares_unit=True,
-        ),
     ]
     yield [
         _Line(

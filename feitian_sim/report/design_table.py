@@ -204,14 +204,12 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
         source = "From the scenario" if assumptions.has_stated_faults else "Defaults, as the scenario has no fault rates"
         lines["yearly"] = f"{source}: {'; '.join(assumptions.faults)}."
         lines["yearly"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
-    if _has_row(table, "design.outage_", "design.aged_outage_"):
+    if _has_row(table, "design.outage_"):
         lines["outage"] = (
             f"Each machine is lost with a chance of {format_quantity(assumptions.outage_loss_ratio, 'ratio')}. "
             "The row is per outage, not per year."
         )
-        lines["outage"] += _describe_sampling_error(
-            risk for assessment in sampled for risk in (assessment.outage, assessment.aged_outage)
-        )
+        lines["outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
     return _tabulate_lines("Assumptions", lines.items())
 
 
@@ -254,7 +252,6 @@ def _tabulate_estimates(table: DesignTable) -> Table:
             risks = {
                 "a year": assessment.yearly,
                 "an outage": assessment.outage,
-                "an outage, aged layout": assessment.aged_outage,
             }
             for label, risk in risks.items():
                 if isinstance(risk, Risk):

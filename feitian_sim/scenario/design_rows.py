@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from feitian_sim.kernel.metric import Direction
 from feitian_sim.runtime.lint import suggestion
+from feitian_sim.scenario.renamed import renamed_metric
 
 PREFIX = "design."
 #: The levels of failure domains, the smallest first.
@@ -94,13 +95,6 @@ def _list_rows() -> Iterator[DesignRow]:
         unit="B",
         better="lower",
         definition="The expected user data that is lost, given a loss in a power outage.",
-    )
-    yield DesignRow(
-        name="design.aged_outage_loss_ratio",
-        label="chance of a loss in a power outage, with 5 % of the disks replaced",
-        unit="ratio",
-        better="lower",
-        definition="`design.outage_loss_ratio` after 5 % of the disks have failed and been replaced, one by one.",
     )
     for level, noun in nouns.items():
         yield DesignRow(
@@ -202,7 +196,8 @@ def find_row(name: str) -> DesignRow:
     """Return the row with this name. Raises ValueError with a message that suggests a fix."""
     plain_name, loss = split_row_name(name)
     if plain_name not in DESIGN_ROWS:
-        raise ValueError(f"there is no metric {name!r}{suggestion(plain_name, tuple(DESIGN_ROWS))}")
+        unknown = f"there is no metric {name!r}{suggestion(plain_name, tuple(DESIGN_ROWS))}"
+        raise ValueError(renamed_metric(plain_name) or unknown)
     row = DESIGN_ROWS[plain_name]
     if plain_name not in NAMED_ROWS:
         if loss:

@@ -187,6 +187,7 @@ _READ_UTILISATION = "read the table of utilisation in the report of a run, or th
 #: Metric that no longer exists -> what to do instead.
 REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
     {
+        "design.aged_outage_loss_ratio": "use design.outage_loss_ratio, which is for the layout as placed",
         "durability.mttdl_s": "use design.yearly_loss_ratio, which is a year over it",
         "durability.unavailable_s": "use design.tolerated_available_machines_count and its like for other levels",
         "durability.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",

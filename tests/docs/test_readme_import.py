@@ -37,7 +37,7 @@ def test_larger_disks_repair_as_fast_until_they_are_filled(
 ):
     monkeypatch.chdir(tmp_path)
     # Sampling the chances would take most of the time. ``tests/experiments/assessment`` checks them.
-    for risk in ("yearly", "outage", "aged_outage"):
+    for risk in ("yearly", "outage"):
         monkeypatch.setattr(risks, f"estimate_{risk}_risk", lambda *_: NOT_REQUESTED)
     Path("report.json").write_text(json.dumps(create_tree()))
     (block,) = (block for block in blocks(REPOSITORY / "README.md") if "ceph report > report.json" in block.text)

@@ -35,7 +35,6 @@ def test_the_table_has_one_unit_for_each_row():
         ["  size of a loss, GB", "1", "1"],
         ["loss in a power outage, chance per million", "1,300", "20"],
         ["  size of a loss, GB", "240", "15,000"],
-        ["  with 5 % of disks replaced, per million", "1,300", "320"],
         ["mean time at risk: a disk, h", "1.2", "4.8"],
         ["  a rack, h", "14", "56"],
         ["worst rack: time at risk, h", "14", "56"],
@@ -180,7 +179,7 @@ def test_a_recovery_curve_is_the_weighted_mean_of_the_units():
 
 @pytest.mark.slow
 def test_the_page_has_the_table_the_definitions_and_both_figures():
-    certain = create_assessment(yearly=create_risk(0), outage=create_risk(0), aged_outage=create_risk(0))
+    certain = create_assessment(yearly=create_risk(0), outage=create_risk(0))
     table = create_table({"crush": create_assessment(), "copyset": create_assessment(4), "cell": certain, "wide": []})
     gallery = draw_designs(table, 3.3)
     recovery, outages = gallery.drawings

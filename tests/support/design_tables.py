@@ -81,7 +81,6 @@ def create_assessment(factor: float = 1.0, tolerated: Mapping[str, int] | None =
         room=room,
         yearly=create_risk(1.3e-8 * factor),
         outage=create_risk(1.3e-3 / factor**3, 2.4e11 * factor**3),
-        aged_outage=create_risk(1.3e-3 / factor),
     )
     return replace(assessment, **parts)
 

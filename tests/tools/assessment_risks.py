@@ -17,7 +17,7 @@ from feitian_sim.pangu.durability.table import masks_of
 from feitian_sim.pangu.survey.domain_losses import by_domain
 from feitian_sim.pangu.survey.layout import Layout, distinct_rows
 
-SECTIONS = (Section.YEARLY, Section.OUTAGE, Section.AGED_OUTAGE)
+SECTIONS = (Section.YEARLY, Section.OUTAGE)
 #: An estimate may exceed a bound that it nearly reaches by its sampling error.
 _SAMPLING = 1.05
 
@@ -50,9 +50,6 @@ def measure_risks(
     chance = assessment.outage.chance.value
     yield "outage over its union bound", "placed", chance / _compute_union_bound(layout, loss_ratio), 0, _SAMPLING
     yield "outage times size", "placed", chance * assessment.outage.size_bytes.value / lost_bytes, 0.9, 1.1
-    if isinstance(aged := assessment.aged_outage, Risk):
-        bound = min(lost_bytes / design.runs.layout.data_bytes * layout.chunks, _bound_all_sets(layout, loss_ratio))
-        yield "outage over its union bound", "aged", aged.chance.value / bound, 0, _SAMPLING
 
 
 def compute_lost_ratio(layout: Layout, failure_ratio: float) -> float:

@@ -39,7 +39,7 @@ from feitian_sim.scenario.source.overrides import format_replacement
 from tests.tools.assessment_risks import measure_risks
 from tests.tools.campaign import Record, create_parser, print_cases, run_campaign, sum_cpu_minutes
 
-SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.YEARLY, Section.OUTAGE, Section.AGED_OUTAGE)
+SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.YEARLY, Section.OUTAGE)
 _POLICIES = ("pangu", "hdfs", "copyset", "crush", "random", "available-space")
 _GB = 10**9
 #: A repair of hours has millions of requests, of which a run simulates about so many, in windows.

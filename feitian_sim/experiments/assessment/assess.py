@@ -43,10 +43,6 @@ def assess(
         from feitian_sim.experiments.assessment.risks import estimate_outage_risk
 
         assessment = replace(assessment, outage=estimate_outage_risk(design, assumptions))
-    if Section.AGED_OUTAGE in sections:
-        from feitian_sim.experiments.assessment.risks import estimate_aged_outage_risk
-
-        assessment = replace(assessment, aged_outage=estimate_aged_outage_risk(design, assumptions))
     if Section.CLIENTS in sections:
         from feitian_sim.experiments.assessment.clients import measure_clients
 

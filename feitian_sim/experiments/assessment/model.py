@@ -22,7 +22,6 @@ class Section(StrEnum):
     ROOM = "room"
     YEARLY = "yearly"
     OUTAGE = "outage"
-    AGED_OUTAGE = "aged_outage"
     CLIENTS = "clients"
     GROWTH = "growth"
     LAYOUT = "layout"
@@ -189,9 +188,8 @@ class Assessment:
     incidents: dict[str, tuple[UnitLoss, ...]] | Missing = NOT_REQUESTED
     room: Room | Missing = NOT_REQUESTED
     yearly: Risk | Missing = NOT_REQUESTED
-    #: For one power outage: on the layout as placed, and after 5 % of the disks have failed and been replaced.
+    #: For one power outage, on the layout as placed.
     outage: Risk | Missing = NOT_REQUESTED
-    aged_outage: Risk | Missing = NOT_REQUESTED
     clients: Clients | Missing = NOT_REQUESTED
     growth: Growth | Missing = NOT_REQUESTED
     #: Balance, copysets and movement, which only ``feitian place`` shows.

@@ -13,17 +13,14 @@ from feitian_sim.experiments.assessment.model import Assumptions, Missing, Risk
 from feitian_sim.experiments.assessment.survival import list_pieces
 from feitian_sim.experiments.losses.estimator import LossEstimator, checked_horizon_ns
 from feitian_sim.experiments.losses.figures import YEAR_S, any_loss, falling
-from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.pangu.durability.config import DurabilityConfig
-from feitian_sim.pangu.durability.estimates import ZERO
 from feitian_sim.pangu.durability.outage import estimate_loss_chance, estimate_lost_ratio
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import Finding
-from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
 from feitian_sim.scenario.plugins import PluginFailure
@@ -44,12 +41,6 @@ _MAX_NAMES = 3
 _PRECISION = 0.1
 #: A yearly chance from fewer effective samples may be off by more than a factor of 2.
 _MIN_SAMPLES = 10
-#: The share of the disks that an aged layout has lost. One history can differ from another by a factor of 2.4.
-_AGED_RATIO = 0.05
-_HISTORIES = 3
-#: The time from one of these failures to the next, and the most that all may take; the batched model allows 250 years.
-_AGEING_INTERVAL_NS = YEAR // 12
-_MAX_AGEING_NS = 200 * YEAR
 
 
 def describe_faults(loaded: Loaded) -> tuple[tuple[str, ...], bool]:
@@ -171,62 +162,11 @@ def compute_yearly_risk(finding: Finding, estimator: LossEstimator) -> Risk | Mi
 def estimate_outage_risk(design: Design, assumptions: Assumptions) -> Risk | Missing:
     """Return the risk of one power outage, after which each machine is lost independently."""
     design.notify("sampling power outages")
-    return _estimate_outage(design, assumptions, list_pieces(design)[0], "placed")
-
-
-def estimate_aged_outage_risk(design: Design, assumptions: Assumptions) -> Risk | Missing:
-    """Return the risk of an outage after 5 % of the disks have failed one by one, and were replaced after a day.
-
-    Repairs put data on new sets of machines. Where they break up fixed groups, the result is the mean of three histories.
-    Without a rebalancer, a new disk gets only later repairs. If it is its machine's only one, the chance can thus fall.
-    """
-    if reason := design.unbatched_reason:
-        return Missing(reason)
-    layout = design.runs.layout
-    if layout.scheme.fewest_fatal == 1:
-        return Missing("the failure of one disk already loses data")
-    count = max(1, round(_AGED_RATIO * int(layout.view.alive[layout.server_of].sum())))
-    interval_ns = min(_AGEING_INTERVAL_NS, _MAX_AGEING_NS // count) // SECOND * SECOND
-    failures = _create_fault(
-        {
-            "kind": "disk-fail",
-            "every": f"{interval_ns // SECOND}s",
-            "until": f"{count * interval_ns // SECOND + 1}s",
-            "replace_after": "1d",
-            "target": {**_SERVERS, "mode": "one"},
-        }
-    )
-    placed = layout.list_rows(design.config)
-    # Other policies repair as they place, or return to their first layout, so that their histories hardly differ.
-    histories = _HISTORIES if layout.policy.has_fixed_groups and not layout.policy.backfills else 1
-    chance = ZERO
-    lost_bytes = ZERO
-    for history in range(histories):
-        raise_if_requested()
-        design.notify(f"ageing the layout, {history + 1} of {histories}")
-        outcome = design.runs.simulate(
-            run=_HISTORIES * design.run + history,
-            faults=[failures],
-            duration_ns=(count + 1) * interval_ns,
-            keep_table=True,
-            table=design.losses.balanced_table,
-            has_operations=False,
-        )
-        assert outcome.disks is not None
-        if outcome.losses or outcome.open_repairs or (outcome.disks == len(layout.server_of)).any():
-            return Missing("the failed disks are not all repaired")
-        aged = replace(placed, rows=layout.server_of[outcome.disks])
-        risk = _estimate_outage(design, assumptions, aged, f"history {history}")
-        chance += risk.chance * (1 / histories)
-        lost_bytes += risk.size_bytes * (risk.chance.value / histories)
-    return Risk(chance=chance, size_bytes=lost_bytes * (1 / chance.value))
-
-
-def _estimate_outage(design: Design, assumptions: Assumptions, layout: Layout, name: str) -> Risk:
+    layout = list_pieces(design)[0]
     assert design.config.dataset is not None
     data_bytes = design.config.dataset.bytes
     table = PieceTable(layout.scheme, layout.rows, layout.lengths, layout.view.count, layout.weight)
-    stream = Simulation(design.loaded.scenario.seed, design.run).stream("durability").child(f"outage {name}")
+    stream = Simulation(design.loaded.scenario.seed, design.run).stream("durability").child("outage placed")
     chance = estimate_loss_chance(table, assumptions.outage_loss_ratio, _PRECISION, stream.child("chance"))
     lost_bytes = estimate_lost_ratio(table, assumptions.outage_loss_ratio, stream.child("size")) * data_bytes
     size_bytes = lost_bytes * falling(chance, lambda ratio: 1 / ratio)

@@ -103,7 +103,6 @@ def find_section(name: str) -> Section | None:
         ("usable_", "usd_"): Section.ROOM,
         ("yearly_",): Section.YEARLY,
         ("outage_",): Section.OUTAGE,
-        ("aged_",): Section.AGED_OUTAGE,
         ("read_", "write_", "throughput_"): Section.CLIENTS,
         ("growth_",): Section.GROWTH,
         ("switch_",): None,
@@ -162,7 +161,6 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
         yield "design.usd_per_tb_year", Cell(value=room.usd_per_tb_year)
     yield from _list_risk_cells(assessment.yearly, "design.yearly_loss_ratio", "design.yearly_loss_bytes")
     yield from _list_risk_cells(assessment.outage, "design.outage_loss_ratio", "design.outage_loss_bytes")
-    yield from _list_risk_cells(assessment.aged_outage, "design.aged_outage_loss_ratio")
     if isinstance(assessment.incidents, Missing):
         yield from _list_empty_cells(assessment.incidents, *WORST_ROWS)
     else:

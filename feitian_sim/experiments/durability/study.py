@@ -42,7 +42,7 @@ from feitian_sim.kernel.diagnostic import create_failure
 from feitian_sim.pangu.durability.estimates import Estimate, hazard_of
 from feitian_sim.scenario import Loaded
 
-_SECTIONS = (Section.SURVIVAL, Section.YEARLY, Section.OUTAGE, Section.AGED_OUTAGE)
+_SECTIONS = (Section.SURVIVAL, Section.YEARLY, Section.OUTAGE)
 COST = "design.usd_per_tb_year"
 
 

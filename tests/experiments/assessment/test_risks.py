@@ -19,7 +19,6 @@ from feitian_sim.experiments.assessment.model import Assumptions, Missing
 from feitian_sim.experiments.assessment.risks import (
     OUTAGE_LOSS_RATIO,
     describe_faults,
-    estimate_aged_outage_risk,
     estimate_outage_risk,
     estimate_yearly_risk,
 )
@@ -110,12 +109,11 @@ def test_random_placement_of_much_data_loses_some_in_every_large_outage(name: st
 
 
 @pytest.mark.slow
-def test_a_replaced_disk_stays_empty_so_that_its_machine_adds_no_risk():
-    """One of 12 disks is replaced. Any three machines with data destroy some, and 11 instead of 12 have data."""
+def test_an_outage_loses_data_if_any_three_machines_hold_a_chunk():
+    """The chance is that of losing at least three of the 12 machines."""
     cluster = "cluster={racks: 12, machines_per_rack: 1, machine: {disks: 1}}"
     design = create_design(cluster, "pangu.placement=random", "pangu.dataset.bytes=200GB")
     assert estimate_outage_risk(design, ASSUMPTIONS).chance.value == pytest.approx(binom.sf(2, 12, 0.01), rel=0.03)
-    assert estimate_aged_outage_risk(design, ASSUMPTIONS).chance.value == pytest.approx(binom.sf(2, 11, 0.01), rel=0.03)
 
 
 @pytest.mark.slow
@@ -162,8 +160,6 @@ def test_copyset_risk_does_not_depend_on_one_simulated_year():
     for seed in (4, 5):
         design = create_design("pangu.placement=copyset", faults, f"seed={seed}")
         assert estimate_yearly_risk(design).chance.value == pytest.approx(24e-6, rel=0.25)
-    # A repair beyond the copyset adds sets, and never removes all of one.
-    assert 24e-6 < estimate_aged_outage_risk(design, ASSUMPTIONS).chance.value < 4e-3
 
 
 @pytest.mark.slow
@@ -173,7 +169,6 @@ def test_a_design_that_one_disk_destroys_loses_data_at_the_rate_of_failures():
     assert yearly.chance.value == pytest.approx(-math.expm1(-8 * 0.02 - 4 * 0.01), rel=0.2)
     assert yearly.size_bytes.value == pytest.approx((0.16 * 100e9 + 0.04 * 200e9) / 0.2, rel=0.2)
     assert estimate_outage_risk(design, ASSUMPTIONS).chance.value == pytest.approx(1 - 0.99**4, rel=0.03)
-    assert isinstance(estimate_aged_outage_risk(design, ASSUMPTIONS), Missing)
 
 
 @pytest.mark.slow
