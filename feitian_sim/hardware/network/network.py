@@ -352,14 +352,8 @@ class Network:
         """Return the total rate of the bulk flows on each active link, in bytes per second."""
         return self._flows.link_rates()
 
-    @property
-    def link_busy_s(self) -> Mapping[int, float]:
-        """By link: the seconds that ended flows have taken of it and, between switches, delivered messages."""
-        self.messenger.flush_counters()
-        return self._flows.busy_s
-
     def link_busy_now_s(self) -> defaultdict[int, float]:
-        """A copy of :attr:`link_busy_s` that includes the flows in flight."""
+        """By link: the seconds that flows, also those in flight, and messages between switches have taken of it."""
         self.messenger.flush_counters()
         return self._flows.busy_now_s()
 

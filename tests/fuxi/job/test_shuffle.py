@@ -329,7 +329,7 @@ def test_each_output_is_read_from_its_own_disk() -> None:
     offer = Offer("job", 0, np.arange(6), np.full(6, 0), np.full(6, 150 * 10**6))
     Shuffles(datacenter, outputs, ShuffleConfig()).pull(datacenter.machines[1], sim.owner("c"), offer, 1, len)
     sim.run()
-    assert [datacenter.network.link_busy_s[disk.read_link] for disk in disks] == pytest.approx([2, 2, 1, 1])
+    assert [datacenter.network.link_busy_now_s()[disk.read_link] for disk in disks] == pytest.approx([2, 2, 1, 1])
 
 
 @pytest.mark.parametrize(
