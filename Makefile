@@ -12,7 +12,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/python -m pytest -n $(WORKERS) --dist wo
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help campaigns run notebooks test test-slow test-release test-compiled test-all durations coverage lint suite pages docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons assessments preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help campaigns run notebooks test test-slow test-release test-compiled test-all durations coverage lint suite pages docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed comparisons assessments preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -110,9 +110,6 @@ concurrency: $(DEVELOPING)  #: closed loads with 1, 64 and 2,000 clients and no 
 
 testbed: $(DEVELOPING)  #: as root: predict real systems, then run them; ARGS='--ceph 4 --seed 2'
 	$(BIN)/python -m tests.tools.testbed $(ARGS)
-
-plans: $(DEVELOPING)  #: compare `feitian plan` with simulating every policy, on random plans; ARGS='-n 10 --seed 2'
-	$(BIN)/python -m tests.tools.plans $(ARGS)
 
 comparisons: $(DEVELOPING)  #: check what `feitian compare` states in fresh runs, on random comparisons; ARGS='--seed 2'
 	$(BIN)/python -m tests.tools.comparisons $(ARGS)

@@ -1,6 +1,6 @@
 """Feitian, simulated: a deterministic discrete-event simulator of the Feitian (Apsara) cloud platform.
 
-Each function does what the command of the same name does (``find`` is ``feitian plan --find``)::
+Each function does what the command of the same name does::
 
     import feitian_sim
 
@@ -56,10 +56,8 @@ if TYPE_CHECKING:
         check,
         compare,
         durability,
-        find,
         load,
         place,
-        plan,
         resume,
         run,
         sensitivity,
@@ -71,9 +69,7 @@ if TYPE_CHECKING:
         ComparisonResults,
         DesignResults,
         DurabilityResults,
-        FindResults,
         PlacementResults,
-        PlanResults,
         Results,
         SensitivityResults,
         WhyResults,
@@ -88,10 +84,8 @@ __all__ = [
     "DurabilityResults",
     "EnvironmentFailure",
     "FeitianError",
-    "FindResults",
     "InvariantError",
     "PlacementResults",
-    "PlanResults",
     "Results",
     "ScenarioError",
     "ScenarioWarning",
@@ -100,11 +94,9 @@ __all__ = [
     "check",
     "compare",
     "durability",
-    "find",
     "load",
     "paper_style",
     "place",
-    "plan",
     "resume",
     "run",
     "sensitivity",
@@ -114,10 +106,17 @@ __all__ = [
 
 #: The modules that define the names above, the cheapest first.
 _MODULES = ("kernel.errors", "api.results", "api.functions", "report.style")
+#: Removed functions and their replacements.
+_REPLACED = {
+    "find": "feitian_sim.sweep, with the values to try",
+    "plan": "feitian_sim.assess, with the purchases as variants and the objective design.usd_per_year",
+}
 
 if not TYPE_CHECKING:
 
     def __getattr__(name: str) -> object:
+        if name in _REPLACED:
+            raise AttributeError(f"{__name__}.{name} was removed: use {_REPLACED[name]}")
         for module in _MODULES if name in __all__ else ():
             found = getattr(import_module(f"{__name__}.{module}"), name, None)
             if getattr(found, "__module__", None) == f"{__name__}.{module}":

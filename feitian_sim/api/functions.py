@@ -30,9 +30,7 @@ from feitian_sim.api.results import (
     ComparisonResults,
     DesignResults,
     DurabilityResults,
-    FindResults,
     PlacementResults,
-    PlanResults,
     Results,
     SensitivityResults,
     WhyResults,
@@ -42,8 +40,6 @@ from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.designs import CompareDesigns
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.place.place import Place
-from feitian_sim.experiments.planning.find import Find
-from feitian_sim.experiments.planning.planner import Plan
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.experiments.runs.executors import InProcessEngine
@@ -68,21 +64,12 @@ from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, announcing, trust_level, trusting
 
-AnyResults = (
-    Results
-    | ComparisonResults
-    | DesignResults
-    | FindResults
-    | PlacementResults
-    | DurabilityResults
-    | PlanResults
-    | SensitivityResults
-)
+AnyResults = Results | ComparisonResults | DesignResults | PlacementResults | DurabilityResults | SensitivityResults
 _R = TypeVar("_R", bound=AnyResults)
 #: By the name of the kind of study.
 RESULT_TYPES: dict[str, type[AnyResults]] = {
-    "run": Results, "sweep": Results, "compare": ComparisonResults, "find": FindResults, "place": PlacementResults,
-    "durability": DurabilityResults, "plan": PlanResults, "sensitivity": SensitivityResults, "assessment": DesignResults,
+    "run": Results, "sweep": Results, "compare": ComparisonResults, "place": PlacementResults,
+    "durability": DurabilityResults, "sensitivity": SensitivityResults, "assessment": DesignResults,
 }  # fmt: skip
 
 
@@ -101,7 +88,7 @@ def _study(
         overrides=call.overrides,
         axes=call.axes(given.get("vary")),
         seed=optional(given["seed"], "seed", 0),
-        runs=optional(given.get("runs"), "runs", 2 if kind is Plan else 1),
+        runs=optional(given.get("runs"), "runs", 1),
         data=() if given["data"] is None else (Path(given["data"]),),
         **fields,
     )
@@ -347,35 +334,6 @@ def sensitivity(
 
 
 @exclusive()
-def find(
-    scenario: ScenarioLike,
-    key: str,
-    low: float | str,
-    high: float | str,
-    *,
-    step: float | str | None = None,
-    overrides: Overrides = None,
-    seed: Integer | None = None,
-    runs: Integer | None = None,
-    jobs: Integer = 1,
-    engine: str = "local",
-    output: PathLike = "results",
-    data: PathLike | None = None,
-    figures: bool = False,
-    fresh: bool = False,
-) -> FindResults:
-    """Find the smallest or largest value of ``key`` that meets ``expect``, as ``feitian plan --find`` does.
-
-    ``low``, ``high`` and ``step`` are numbers, or text with a unit. If exactly one end meets the requirements, the answer
-    is the value farthest from it that still does; otherwise it is the value nearest to ``low``. Raises ScenarioError for
-    mistakes in the range or the scenario. If no value meets the requirements, the result's ``value`` is None.
-    """
-    call = Call(scenario, overrides)
-    text = f"{key}={call.text(low, key)}..{call.text(high, key)}" + ("" if step is None else f":{call.text(step, key)}")
-    return _open(FindResults, _study(call, Find, {"range": text}, locals()), call)
-
-
-@exclusive()
 def place(
     scenario: ScenarioLike,
     vary: Vary | None = None,
@@ -419,33 +377,6 @@ def durability(
     """
     call = Call(scenario, overrides)
     return _open(DurabilityResults, _study(call, Durability, {"target": target}, locals()), call)
-
-
-@exclusive()
-def plan(
-    scenario: ScenarioLike,
-    vary: Vary | None = None,
-    *,
-    confirm: bool = True,
-    simulate_sensitivity: bool = False,
-    overrides: Overrides = None,
-    seed: Integer | None = None,
-    runs: Integer | None = None,
-    jobs: Integer = 1,
-    engine: str = "local",
-    output: PathLike = "results",
-    data: PathLike | None = None,
-    figures: bool = False,
-    fresh: bool = False,
-) -> PlanResults:
-    """Find the cheapest policy and purchase that meet ``expect`` in every year, as ``feitian plan`` does.
-
-    ``confirm`` simulates the result again with more samples. Without ``simulate_sensitivity``, worse assumptions are
-    evaluated by formulas. Raises ScenarioError for mistakes in any variant. If no purchase meets the requirements, the
-    result's ``decision.chosen`` is None.
-    """
-    call, params = Call(scenario, overrides), {"confirm": confirm, "simulate_sensitivity": simulate_sensitivity}
-    return _open(PlanResults, _study(call, Plan, params, locals()), call)
 
 
 @exclusive()

@@ -15,8 +15,6 @@ from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.place.place import Place, get_survey
-from feitian_sim.experiments.planning import find
-from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
 from feitian_sim.experiments.sensitivity.findings import Findings
@@ -26,7 +24,6 @@ from feitian_sim.report.build import build_report
 from feitian_sim.report.design_table import tabulate_designs
 from feitian_sim.report.kinds.durability import tabulate_estimates
 from feitian_sim.report.kinds.place import tabulate_layouts
-from feitian_sim.report.kinds.plan import tabulate_policies
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.renderers.notebook import format_cell
 from feitian_sim.report.renderers.terminal import ESCAPES, format_screen
@@ -249,56 +246,6 @@ class DurabilityResults(_Study):
         from feitian_sim.report.durability import create_plotter
 
         return create_plotter(self.directory)
-
-
-class PlanResults(_Study):
-    """Results of ``plan``: what to buy for each variant."""
-
-    def __init__(self, directory: str | Path) -> None:
-        super().__init__(directory)
-        #: The content of decision.json. ``decision.chosen`` is the cheapest accepted variant, or None.
-        self.decision = read_decision(self.directory)
-
-    @property
-    def table(self) -> pd.DataFrame:
-        """The decision table that ``feitian plan --all`` prints, as text: a row per variant, the cheapest first."""
-        table = tabulate_policies(self.decision, is_detailed=True)
-        return pd.DataFrame([row.cells for row in table.rows], columns=list(table.columns)).set_index(table.columns[0])
-
-
-class FindResults(_Study):
-    """Results of ``find``: the value, and every candidate that was evaluated."""
-
-    def __init__(self, directory: str | Path) -> None:
-        super().__init__(directory, find.Find.document_file, "summary.csv")
-        self._document = document = self._files.json(find.Find.document_file)
-        #: The value in the syntax of ``--set``, such as ``"12"`` or ``"40MB/s"``; None if none meets the requirements.
-        self.value: str | None = document["value"]
-        #: The requirement that rules out the next value.
-        self.binding: str = document["binding"]
-
-    @property
-    def summary(self) -> pd.DataFrame:
-        """All metrics of all candidates, as the tidy table of a sweep."""
-        return pd.read_csv(StringIO(self._files.text("summary.csv")))
-
-    @property
-    def table(self) -> pd.DataFrame:
-        """A row per ``candidate`` and ``requirement``: ``result``, ``runs``, ``value``, ``low``, ``high``, ``unit``."""
-        rows = [
-            (
-                at["value"],
-                row["text"],
-                row["result"],
-                at["runs"],
-                row["value"],
-                *(row["interval"] or (None, None)),
-                row["unit"],
-            )
-            for at in self._document["candidates"]
-            for row in at["requirements"]
-        ]
-        return pd.DataFrame(rows, columns=["candidate", "requirement", "result", "runs", "value", "low", "high", "unit"])
 
 
 class SensitivityResults(_Study):

@@ -35,7 +35,7 @@ def _output_options(command: Callable[..., None]) -> Callable[..., None]:
         type=click.Path(dir_okay=False, path_type=Path),
         default="scenario.yaml",
         show_default=True,
-        help="The scenario to write. A machine list and a plan are written beside it.",
+        help="The scenario to write. A machine list is written beside it.",
     )(command)
 
 
@@ -101,7 +101,7 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
             f"Today, a lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
             "The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
         )
-    elif imported.plan:
+    elif imported.machines and "pangu" in imported.scenario:
         from feitian_sim.cli.progress import progress_listener
         from feitian_sim.report.today import format_today
 
@@ -111,8 +111,6 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
         click.echo(risks)
     click.echo("\n".join([f"Wrote {', '.join(map(str, paths))}", *imported.account()]))
     click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))} {next_options}".rstrip(), err=True)
-    if imported.plan:
-        click.echo(f"To find what to buy: feitian plan {shlex.quote(str(paths[-1]))}", err=True)
 
 
 @import_command.command("fio", short_help="Fit a disk model to results of fio.")

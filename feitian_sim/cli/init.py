@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 TEMPLATES = {
     "quickstart": "a rack loses power while clients write and read",
     "placement": "four placement policies after the loss of a rack, for `feitian compare`",
-    "plan": "what to buy for three years of growth, and with which redundancy, for `feitian plan`",
+    "plan": "what to buy for three years of growth, and with which redundancy, for `feitian assess`",
     "rack-loss": "100 machines, a rack lost for good, three runs, readers and writers",
     "disk-failures": "three months of random disk failures",
     "corruption": "silent data corruption while clients read",
@@ -127,7 +127,7 @@ def _command(source: ShippedScenario, text: str) -> str:
     """The subcommand that the scenario is written for."""
     if command := {"check": "check", "validation": "validate"}.get(source.id.partition("/")[0]):
         return command
-    if named := re.search(r"`feitian\s+(compare|sweep|durability|plan)\b", text):
+    if named := re.search(r"`feitian\s+(assess|compare|sweep|durability)\b", text):
         return named[1]
     if not re.search(r"^sweep:", text, re.MULTILINE):
         return "run"

@@ -36,7 +36,6 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     "Plan capacity": {
         "place": ("feitian_sim.cli.place", "Compare what layouts survive and how much they hold."),
         "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability and repair traffic."),
-        "plan": ("feitian_sim.cli.plan", "Find the cheapest policy and purchase that meet the requirements."),
     },
     "Inspect results": {
         "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
@@ -60,12 +59,17 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
 }
 COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.items()}
 #: Removed subcommands and their replacements.
-_REPLACED = {"plot": "feitian report --figures-only DIR", "version": "feitian --version"}
+_REPLACED = {
+    "plan": "feitian assess FILE --objective design.usd_per_year",
+    "plan --find": "feitian sweep FILE --set KEY=VALUE,VALUE,...",
+    "plot": "feitian report --figures-only DIR",
+    "version": "feitian --version",
+}
 
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
     **dict.fromkeys(
-        ("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "plan", "check", "validate"),
+        ("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "check", "validate"),
         Trust.NAMED,
     ),
     **dict.fromkeys(("lint", "show"), Trust.READ),
@@ -91,7 +95,9 @@ class Commands(click.Group):
     def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
         """Find the subcommand; for an unknown one, suggest the most similar."""
         if args and args[0] in _REPLACED:
-            raise click.UsageError(f"there is no command {args[0]!r}: use `{_REPLACED[args[0]]}`", ctx)
+            with_options = (f"{args[0]} {argument.partition('=')[0]}" for argument in args[1:])
+            removed = next((command for command in with_options if command in _REPLACED), args[0])
+            raise click.UsageError(f"there is no command {removed!r}: use `{_REPLACED[removed]}`", ctx)
         if args and args[0] not in COMMANDS and not args[0].startswith("-"):
             from difflib import get_close_matches
 

@@ -1,4 +1,4 @@
-"""Names what repair waited for, or the busiest resource of the load, from mean metrics."""
+"""Names what repair waited for from mean metrics, for ``durability``."""
 
 from __future__ import annotations
 
@@ -6,13 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import itemgetter
 
-from feitian_sim.experiments.results.usage import FULL
-from feitian_sim.hardware.bottleneck_metrics import metric_id
-from feitian_sim.hardware.resources import FLOW_CONTROL
 from feitian_sim.pangu.metrics import bottleneck as pangu
 from feitian_sim.pangu.repair_limits import DELAY, DISK_SPACE, LIMITS, NO_TARGET, SERVERS, WAITS, Limit
-from feitian_sim.runtime.subsystem import resource_types
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
 MAX_ELECTION_S = 10.0
@@ -22,8 +17,7 @@ MAX_ELECTION_S = 10.0
 class Bottleneck:
     """A limiting resource, and the scenario key that configures it.
 
-    ``share`` is in [0, 1]. For repair, it is the fraction of the time in which the limit was binding; for the load, it is
-    the utilisation.
+    ``share`` is in [0, 1]. It is the fraction of the time in which the limit was binding.
     """
 
     resource: str
@@ -80,16 +74,3 @@ def _name_undetected(shares: Mapping[Limit, float]) -> Bottleneck:
     parts = [(limit, shares[limit]) for limit in (pangu.TIMEOUT, pangu.SCAN) if shares[limit] >= detection / 4]
     parts.sort(key=itemgetter(1), reverse=True)
     return replace(_name_limits(*parts), resource="detection", share=detection)
-
-
-def load_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return the most used type of resource, or None if nothing was measured.
-
-    Among full ones it is that of the lowest layer, because a request holds the others while it waits.
-    """
-    resources = sorted(
-        resource_types(SUBSYSTEMS), key=lambda resource: (resource.meter != "work", resource in FLOW_CONTROL)
-    )
-    busiest = max(resources, key=lambda resource: min(FULL, values.get(metric_id(resource), 0.0)))
-    share = values.get(metric_id(busiest))
-    return Bottleneck(f"busiest {busiest.label}", share, busiest.key) if share else None

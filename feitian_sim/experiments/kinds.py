@@ -19,8 +19,6 @@ from feitian_sim.trust import replaying
 
 #: Where each kind is defined. The report of one study does not import the others.
 KINDS = {
-    "find": "feitian_sim.experiments.planning.find:Find",
-    "plan": "feitian_sim.experiments.planning.planner:Plan",
     "durability": "feitian_sim.experiments.durability.study:Durability",
     "place": "feitian_sim.experiments.place.place:Place",
     "sensitivity": "feitian_sim.experiments.sensitivity.study:Sensitivity",

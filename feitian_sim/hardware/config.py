@@ -157,7 +157,7 @@ class MachineKind(StrictModel):
         default=None,
         ge=0,
         description="Racks with machines of this kind only (count), or 0 for a kind that the cluster does not have and "
-        "`feitian plan` may buy; default none: it shares the racks that are left. Source: set by the experiment.",
+        "`cluster.added` may add; default none: it shares the racks that are left. Source: set by the experiment.",
     )
     per_rack: int | None = Field(
         default=None,
@@ -191,7 +191,7 @@ class MachineList(StrictModel):
     )
     description: str | None = Field(
         default=None,
-        description="Which part of a real cluster the list has, for the report of a plan (text); default none. Source: "
+        description="Which part of a real cluster the list has, as a note for readers (text); default none. Source: "
         "written by `feitian import`.",
     )
     exclude: tuple[str, ...] | None = Field(
@@ -317,12 +317,6 @@ class CostConfig(StrictModel):
         description="Power of the whole building over that of the machines (ratio); default 1.5. Source: Uptime "
         "Institute's surveys, 2020 to 2023: 1.55 to 1.6 on average, 1.1 to 1.2 in the largest.",
     )
-    moved_tb_usd: float = Field(
-        default=0,
-        ge=0,
-        description="Cost of moving a terabyte in a migration of `feitian plan` (US dollars); default 0. Source: within "
-        "an own network it is already paid for; state it where it is not.",
-    )
 
 
 class ClusterConfig(StrictModel):
@@ -367,7 +361,7 @@ class ClusterConfig(StrictModel):
     )
     added: AddedMachines | None = Field(
         default=None,
-        description="Machines or racks in addition to those above (no unit), as `feitian plan` recommends them; default "
+        description="Machines or racks in addition to those above (no unit), such as a purchase; default "
         "none. Source: set by the experiment.",
         examples=[{"machines": 8}],
     )

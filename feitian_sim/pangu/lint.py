@@ -95,8 +95,8 @@ def dataset_fits(scenario: LintContext) -> Iterator[Problem]:
         yield scenario.problem(
             ("pangu", "dataset", "bytes"),
             f"the dataset is larger than the cluster: {rounded_size(pangu.dataset.bytes)} in "
-            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}. Add machines; `feitian plan` "
-            "finds how many with a smaller dataset and a requirement on design.usable_bytes",
+            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}. Add machines; with a "
+            "smaller dataset, `feitian assess` shows how much a cluster holds (design.usable_bytes)",
         )
 
 

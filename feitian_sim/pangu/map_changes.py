@@ -10,7 +10,6 @@ Source: Ceph 16, ``PG::on_active_actmap``, ``PG::queue_recovery`` and ``OSD::do_
 
 from __future__ import annotations
 
-from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.record import Record, Rows
 from feitian_sim.pangu.config import RepairConfig
 
@@ -72,22 +71,3 @@ def estimate_later_waits_ns(maps: MapChanges, waiting_groups: int, map_count: in
     per_map_ns = (wait_ns + min(wait_ns, float(maps.interval_ns))) / _MAPS_PER_GROUP
     # An object waits at most once.
     return int((objects - 1) * min(map_count * per_map_ns / objects, turns_ns))
-
-
-def estimate_group_wait_s(
-    config: RepairConfig, *, waiting_groups: float, running_groups: float, objects: float, group_s: float
-) -> float:
-    """Return the mean time that the backfill of a group loses, for closed forms. It takes ``group_s`` without waits.
-
-    ``waiting_groups``: those of its primary. ``running_groups``: those of the cluster; as many finish while it runs.
-    """
-    if not config.map_interval:
-        return 0.0
-    sleep_s = config.dispatch_cost / SECOND
-    interval_s = config.map_interval / SECOND
-    turns_s = waiting_groups * sleep_s
-    wait_s = min(running_groups * (turns_s + min(turns_s, interval_s)), objects * turns_s)
-    if turns_s < interval_s:
-        # Even with a map in every interval, the rest of each is left for copies.
-        wait_s = min(wait_s, group_s * turns_s / (interval_s - turns_s))
-    return EMPTY_TURNS * sleep_s + wait_s

@@ -77,6 +77,7 @@ def _list_groups(table: DesignTable) -> Iterator[list[_Line]]:
         _Line("design.usable_bytes", usable),
         _Line("design.usd_per_tb_year", "cost per usable TB and year, USD", "cost per TB and year, USD"),
     ]
+    yield [_Line("design.usd_per_year", "cost per year, USD")]
     yield [
         _Line("design.yearly_loss_ratio", "loss in a year", is_chance=True),
         _Line("design.yearly_loss_bytes", "size of a loss in a year", "size of a loss"),

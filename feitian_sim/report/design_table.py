@@ -196,7 +196,7 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
             lines["usable"] += f" Today's data is {format_quantity(today.stored_bytes, 'B')}."
     if data := _describe_data(table):
         lines["data"] = data
-    if _has_row(table, "design.usd_per_tb_year"):
+    if _has_row(table, "design.usd_per_"):
         lines["cost"] = "Machines, disks and power, at the prices of cluster.costs."
     # With several layouts, the cells have intervals.
     sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]

@@ -70,7 +70,6 @@ def _name_condition(drawing: Drawing, compared: comparison.Compared) -> Drawing:
 
 #: The figures of each kind of study, in the order in which they follow the main one.
 FIGURES: Mapping[str, _Figures] = {
-    "find": _METRICS,
     "sweep": {**_METRICS, **OVERLAYS},
     "compare": {
         "pareto": comparison.draw_metric_pairs,

@@ -60,11 +60,19 @@ def _list_rows() -> Iterator[DesignRow]:
         "can rebuild.",
     )
     yield DesignRow(
+        name="design.usd_per_year",
+        label="cost per year, USD",
+        unit="",
+        better="lower",
+        definition="The yearly cost of the whole cluster, by `cluster.costs`: the price of its machines and disks over "
+        "their lifetime, and their power at half load, with cooling.",
+    )
+    yield DesignRow(
         name="design.usd_per_tb_year",
         label="cost per usable TB and year, USD",
         unit="",
         better="lower",
-        definition="The yearly cost of the cluster, by `cluster.costs`, over `design.usable_bytes`.",
+        definition="`design.usd_per_year` over `design.usable_bytes`.",
     )
     yield DesignRow(
         name="design.yearly_loss_ratio",

@@ -18,7 +18,6 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
-from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import MetricTable
 from feitian_sim.scenario.renamed import renamed_metric
@@ -30,18 +29,6 @@ OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
     ">=": operator.ge,
     "<": operator.lt,
     ">": operator.gt,
-}
-#: The units of the figures that a study computes and a single run does not, by id. ``feitian plan`` evaluates them.
-STUDY_UNITS: Mapping[str, str] = {
-    "durability.nines": "",
-    "durability.lost_bytes": "B",
-    "durability.repair_after_detection_s": "s",
-    "durability.repair_read_bytes": "B",
-    "durability.cross_rack_bytes": "B",
-    "durability.cross_zone_bytes": "B",
-    "durability.cross_zone_usd": "",
-    "durability.fill_ratio": "ratio",
-    "plan.time_to_fill_limit_s": "s",
 }
 _GRAMMAR = re.compile(r"^\s*(?P<metric>[\w.-]+(\[[^\]]+\][\w.]*)?)\s*(?P<op>==|!=|<=|>=|<|>)\s*(?P<value>\S.*?)\s*$")
 
@@ -57,19 +44,9 @@ class Expectation:
     unit: str
 
     @property
-    def needs_study(self) -> bool:
-        """Whether the metric is a figure of :data:`STUDY_UNITS` or a row of a design, which no single run measures."""
-        return self.metric in STUDY_UNITS or self.is_of_design
-
-    @property
     def is_of_design(self) -> bool:
-        """Whether the metric is one of :data:`.design_rows.DESIGN_ROWS`."""
+        """Whether the metric is one of :data:`.design_rows.DESIGN_ROWS`, which no single run measures."""
         return self.metric.startswith(design_rows.PREFIX)
-
-    @property
-    def command(self) -> str:
-        """The command that evaluates the line, if it :attr:`needs_study`."""
-        return "feitian compare FILE --incidents" if self.is_of_design else "feitian plan"
 
     def check(self, values: Mapping[str, float | None]) -> Outcome:
         """Evaluate the expectation against the metrics of a run (or any values in the same units)."""
@@ -112,15 +89,19 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
             f"(operators: {', '.join(OPERATORS)})"
         )
     name = match["metric"]
-    if name in STUDY_UNITS or name.startswith(design_rows.PREFIX):
-        unit = STUDY_UNITS[name] if name in STUDY_UNITS else design_rows.find_row(name).unit
+    if name.startswith(design_rows.PREFIX):
+        unit = design_rows.find_row(name).unit
         limit = parse_value(match["value"], unit, name)
         # A switch to more replicas can write more than is stored.
         if unit == "ratio" and limit > 1 and name != "design.switch_ratio":
             raise ValueError(f"{name} is a share between 0 and 1: write {limit:g}% or {limit / 100:g}")
         return Expectation(text, name, match["op"], limit, unit)
-    if name.startswith(("durability.", "plan.")):
-        raise ValueError(renamed_metric(name) or f"there is no metric {name!r}{suggestion(name, tuple(STUDY_UNITS))}")
+    if name.startswith("durability."):
+        raise ValueError(
+            renamed_metric(name)
+            or f"{name} cannot be an expectation: require nines with `feitian durability FILE --target NINES`, or use a "
+            "row of `feitian assess`, such as design.yearly_loss_ratio"
+        )
     metric, statistic = metrics.split(match["metric"])
     if metric.statistics and statistic is None:
         raise ValueError(

@@ -24,7 +24,6 @@ from feitian_sim.scenario.explain import Explanation, explain, explain_model, ex
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.preset_list import list_presets
-from feitian_sim.scenario.renamed import REMOVED
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
 from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
@@ -159,7 +158,7 @@ def _is_key(section: str, name: str) -> bool:
 
 
 def _with_nearest(name: str, rejection: str) -> str:
-    if name in REMOVED or " was renamed to " in rejection:
+    if " was removed: " in rejection or " was renamed to " in rejection:
         return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
     ids += declared_records(name.partition(".")[0]) if name != name.lower() else ()

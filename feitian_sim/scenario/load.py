@@ -152,7 +152,7 @@ class Loaded:
     @property
     def expectations(self) -> tuple[Expectation, ...]:
         """The parsed lines of ``expect`` that a run can evaluate."""
-        return tuple(line for line in self.requirements if not line.needs_study)
+        return tuple(line for line in self.requirements if not line.is_of_design)
 
     @property
     def requirements(self) -> tuple[Expectation, ...]:

@@ -32,7 +32,6 @@ from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, any_of, load_kinds
-from feitian_sim.scenario.plan_config import PlanConfig
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.validation_config import ValidationConfig
 from feitian_sim.services.ace.subsystem import ACE
@@ -156,9 +155,6 @@ class Scenario(StrictModel):
     )
     durability: Annotated[DurabilityConfig | None, Deferred()] = Field(
         default=None, description="How `feitian durability` estimates losses; other commands do not read it."
-    )
-    plan: Annotated[PlanConfig | None, Deferred()] = Field(
-        default=None, description="Growth, what may be bought, and the incident, for `feitian plan`."
     )
     expect: tuple[str, ...] = Field(
         default=(),

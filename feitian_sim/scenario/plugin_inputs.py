@@ -30,7 +30,7 @@ _READERS = re.compile(
         | networkx\.(.*\.)?read\w*
         | pydantic\.(.*\.)?(\w*Path|ImportString)
         | feitian_sim\.(api|cli|experiments|report|scenario|testing)
-        | feitian_sim\.(check|compare|durability|find|load|place|plan|resume|run|sensitivity|sweep|why|\w*Results)
+        | feitian_sim\.(check|compare|durability|load|place|resume|run|sensitivity|sweep|why|\w*Results)
         | feitian_sim\..*\.(traces|tables|data_files|datasets|shipped_files|job_file|flow_rows)
         )(\..*)?""",
     re.VERBOSE,

@@ -108,11 +108,12 @@ KEYS: Mapping[str, str] = MappingProxyType(
 #: Key that no longer exists -> what to do instead.
 REMOVED: Mapping[str, str] = MappingProxyType(
     {
+        "cluster.costs.moved_tb_usd": "delete it; design.switch_ratio gives the data that a change of design moves",
         "durability.real_chunk_size": "give pangu.chunk_size, the file sizes and pangu.repair.dispatch_cost their real "
         "values, since pangu.max_pieces now keeps large datasets cheap",
         "pangu.repair.per_cluster_share": "state disk_share, which is this share over the disks of a server",
         "pangu.repair.spread": "delete it, since pangu.placement now chooses the target of every repair",
-        "plan.fill_limit": "write pangu: {survey: {fill_limit: ...}}, which is the fill limit of every command",
+        "plan": "list the purchases under variants, and run `feitian assess FILE --objective design.usd_per_year`",
     }
 )
 #: Old option of a built-in policy, after the id of the policy -> new option.
@@ -212,6 +213,7 @@ REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
         "pangu.usable_at_limit_bytes": "use design.usable_bytes, which also leaves room to rebuild",
         "pangu.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",
         "pangu.zone_loss_ratio": "use design.tolerated_zones_count",
+        "plan.time_to_fill_limit_s": "require design.usable_bytes to be at least the data after its growth",
     }
 )
 
@@ -233,7 +235,7 @@ def new_operation(load_kind: str, op: str) -> str | None:
 
 def rename_or_suggestion(name: str, allowed: Collection[str], parent: str = "") -> str:
     """Return the hint for an unknown key or value: its new name if renamed, else the closest allowed name."""
-    if remedy := REMOVED.get(f"{parent}.{name}"):
+    if remedy := REMOVED.get(f"{parent}.{name}" if parent else name):
         return f"; it was removed: {remedy}"
     new = new_name(name, allowed, parent)
     return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)

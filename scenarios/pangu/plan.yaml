@@ -2,13 +2,11 @@
 name: plan
 question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bought for three years, and with which redundancy?
 description: >-
-  Run this with `feitian plan`. It finds the policy and the fewest machines that hold the data, reach nine nines, and serve
-  reads in time while a lost machine is rebuilt. By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at the fill limit.
-  With one machine as room to rebuild, capacity alone needs at least 19 machines for three replicas, 10 for rs-4-2, and 9 for
-  rs-6-2.
+  Run this with `feitian assess`, and add `--objective design.usd_per_year`. The variants are the candidates for the purchase.
+  By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at the fill limit. With one machine as room to rebuild, capacity
+  alone needs at least 19 machines for three replicas, 10 for rs-4-2, and 9 for rs-6-2. Uneven disks need some more.
 seed: 42
-runs: 3
-# For `feitian run`. A plan simulates its incident until the repair ends.
+# For `feitian run`. An assessment simulates each loss until the repair ends.
 duration: 1h
 
 # The cluster, the data and the load are those of today.
@@ -30,19 +28,18 @@ load:
   # A read takes a disk for about 20 ms, so 200 a second keep 48 disks 8 % busy.
   - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 200/s}}
 
-# Durability follows from these rates.
+# The probability of a loss follows from these rates.
 faults:
   - {kind: disk-fail, name: disks, rate: 2%/year, replace_after: 1d, target: {role: pangu.chunkserver, mode: all}}
   - {kind: machine-loss, name: machines, rate: 1%/year, replace_after: 7d, target: {role: pangu.chunkserver, mode: all}}
 
-plan:
-  horizon: 3year
-  growth: {data: 40%/year}      # the load grows alike, unless you add load:
-  buy: {unit: machine, max: 40}
-  keep: []                      # what must not change: redundancy, placement, spread, repair
-  # Without `incident`, the largest machine is lost for good.
+variants:
+  today: {}
+  replicas-plus-12: {cluster: {added: {machines: 12, rebalanced: true}}}
+  rs-plus-2: {cluster: {added: {machines: 2, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
+  rs-plus-3: {cluster: {added: {machines: 3, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
 
-# What must hold in every year. The data must always fit.
+# What a candidate must meet. The latency is measured with today's data and load.
 expect:
-  - durability.nines >= 9
-  - pangu.repair_read_latency_s.p99 < 200ms
+  - design.usable_bytes >= 110TB
+  - design.read_p99_repair_s < 200ms

@@ -82,7 +82,7 @@ def test_a_missing_file_with_the_name_of_an_example_says_how_to_copy_it(
         ("fuxi/stragglers", "compare"),
         ("nuwa/partial-partition", "compare"),
         ("services/ots-ycsb", "sweep"),
-        ("pangu/plan", "plan"),
+        ("pangu/plan", "assess"),
     ],
 )
 def test_variants_with_several_runs_are_compared(

@@ -94,6 +94,17 @@ def test_a_removed_command_names_its_replacement(old: str, new: str, capsys: pyt
     assert new in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(
+    ("options", "new"),
+    [([], "feitian assess"), (["--find", "a=1..2"], "feitian sweep"), (["--find=a=1..2"], "feitian sweep")],
+)
+def test_each_form_of_plan_names_its_replacement(
+    options: list[str], new: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert invoke(["plan", "cluster.yaml", *options]) == ExitCode.REJECTED
+    assert new in capsys.readouterr().err
+
+
 def test_an_unknown_command_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["rum"]) == ExitCode.REJECTED
     assert "did you mean 'run'?" in capsys.readouterr().err

@@ -39,7 +39,7 @@ conditions:
 #: The options with a value of which a command takes only one. Any other must be repeatable.
 SINGLE = {
     "--baseline", "--budget", "--calls", "--chunk", "--device-class", "--disks", "--double", "--engine", "--example",
-    "--fact", "--find", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
+    "--fact", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
     "--of", "--output", "--pool", "--port", "--precision", "--preset", "--profile", "--request", "--run", "--runs",
     "--data", "--scheduler", "--seed", "--seeds", "--target", "--template", "--to", "--width",
 }  # fmt: skip
@@ -83,7 +83,7 @@ def test_parents_and_children_overlap_but_siblings_do_not(condition, key, value)
         check_overlaps(scenario, {key: [value], "condition": ["c"]})
 
 
-@pytest.mark.parametrize("command", ["compare --incidents --vary pangu.replicas=2,3", "plan", "place", "durability"])
+@pytest.mark.parametrize("command", ["compare --incidents --vary pangu.replicas=2,3", "place", "durability"])
 @pytest.mark.parametrize(
     ("line", "message"),
     [

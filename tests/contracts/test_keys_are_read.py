@@ -45,7 +45,7 @@ NOT_REACHED = {
     "replog.config:ReplogConfig": "quorums",
     "scenario.model:Scenario": "baseline calibrated description durability expect expected_failures expected_warnings "
     "conditions variant_names variants "
-    "name plan question runs show sweep validation",
+    "name question runs show sweep validation",
     "services.ots.loads.config:YcsbLoad": "workload",
     "services.rds.config:RdsConfig": "defaults",
     "workloads.paced_config:Load": "name",

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import Bottleneck, load_bottleneck, repair_bottleneck
+from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
@@ -19,6 +19,7 @@ from feitian_sim.scenario.explain import explain
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA
 from tests.support.studies import durability
 from tests.support.utilisation import find_activity

@@ -6,7 +6,6 @@ from random import Random
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import load_bottleneck
 from feitian_sim.experiments.load_usage import measure_load
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.runtime.load_limits import LOAD_LIMITS
@@ -14,6 +13,7 @@ from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA
 from tests.support.utilisation import find_activity, format_utilisation, list_shown_keys
 from tests.tools.accuracy.load_scenarios import draw_load_scenario

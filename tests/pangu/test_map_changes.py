@@ -6,12 +6,9 @@ from random import Random
 
 import pytest
 
-from feitian_sim.experiments.planning.formulas import Formulas
-from feitian_sim.experiments.studies.incidents import AT_RISK
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu import map_changes
 from feitian_sim.pangu.config import RepairConfig
-from feitian_sim.scenario import build, load_text
 
 CONFIG = RepairConfig.model_validate({"dispatch_cost": "100ms", "map_interval": "1s"})
 
@@ -44,23 +41,3 @@ def test_a_copy_of_many_objects_loses_as_much_as_they_do_one_by_one(waiting_grou
         now_ns += wait_ns + int(random.uniform(0.12, 0.22) * SECOND)
     estimate_ns = map_changes.estimate_later_waits_ns(maps, waiting_groups, maps.total, objects, now_ns - lost_ns)
     assert estimate_ns == pytest.approx(lost_ns, rel=0.15)
-
-
-SMALL_GROUPS = """
-extends: ceph
-name: small-groups
-duration: 1h
-sample_every: 30m
-cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}, costs: {machine_usd: 6000, raw_tb_usd: 18}}
-pangu: {model: batched, repair: {delay: 0s}, dataset: {bytes: 100GB}}
-faults: [{kind: machine-loss, at: 1m, target: {machine: r5/m0}}]
-plan: {horizon: 1year}
-"""
-
-
-@pytest.mark.slow
-def test_the_formula_of_a_plan_counts_the_changes_of_the_map():
-    """They double the time of this repair."""
-    loaded = load_text(SMALL_GROUPS)
-    predicted_s = 10 ** Formulas(loaded).predict(0, 0)[AT_RISK]
-    assert predicted_s == pytest.approx(build(loaded).run().metrics[AT_RISK], rel=0.25)

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.planning import purchase
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 
 pytestmark = pytest.mark.filterwarnings("ignore::feitian_sim.ScenarioWarning")
@@ -102,11 +101,6 @@ def test_a_mistake_gets_one_error(file: Path, settings: list[str], message: str)
     with pytest.raises(ScenarioProblems, match=message) as raised:
         load(file, settings)
     assert len(raised.value.problems) == 1
-
-
-def test_a_plan_keeps_the_data_of_today(file: Path) -> None:
-    coded = load(file, ["pangu.redundancy=rs-4-2"])
-    assert _bytes(load(file, [*coded.overrides, *purchase.grown(coded, units=6, years=0)])) == _BYTES
 
 
 @pytest.mark.parametrize("study", ["place", "compare"])

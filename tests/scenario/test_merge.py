@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from feitian_sim.api.inputs import Call
-from feitian_sim.experiments.planning.alternatives import open_choices
 from feitian_sim.experiments.settings import list_settings
 from feitian_sim.experiments.studies.study import axes_of, points_of
 from feitian_sim.kernel import ScenarioError
@@ -147,7 +146,7 @@ def test_repeating_a_value_keeps_the_preset(case, settings):
         ("cluster.machine.disk", "{preset: ssd-1tb, seek: 1ms}", "{preset: hdd-2tb}", "{preset: hdd-2tb}"),
         ("cluster.zones", "{count: 1, latency: 9ms}", "3", "{count: 3, latency: 9ms}"),
         ("cluster.network", "{}", "{_replace: true, oversubscription: 2}", "{kind: tree, oversubscription: 2}"),
-        ("plan.buy", "{unit: rack}", "{kind: big}", "{unit: rack, kind: big}"),
+        ("cluster.added", "{racks: 1}", "{kind: big}", "{racks: 1, kind: big}"),
     ],
 )
 def test_the_rule(case, key, below, layer, expected):
@@ -178,10 +177,7 @@ def test_a_stored_variant_is_reproduced(placements):
 
 
 def test_studies_see_the_keys_within_a_mapping(case):
-    loaded = load(
-        case, ["pangu={repair: {per_server: 2}}", "sweep={pangu.repair.per_server: [1, 3]}", "plan={}"], lint=False
-    )
+    loaded = load(case, ["pangu={repair: {per_server: 2}}", "sweep={pangu.repair.per_server: [1, 3]}"], lint=False)
     origins = {setting.key: setting.origin for setting in list_settings(loaded, loaded.preset_keys)}
     assert origins["pangu.repair.delay"] == "preset ceph"
     assert axes_of(loaded, {}) == {"pangu.repair.per_server": ("2",)}
-    assert "repair" not in open_choices(loaded)

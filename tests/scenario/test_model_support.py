@@ -12,7 +12,7 @@ from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
-from feitian_sim.scenario.lint.model_support import check_plannable, list_unsupported
+from feitian_sim.scenario.lint.model_support import list_unsupported
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support.paths import REPOSITORY
@@ -36,15 +36,13 @@ def _load_controller(folder: Path, body: str, *settings: str) -> Loaded:
     return load_text(CLUSTER + "load: [{kind: 'own.py:Own'}]", folder, overrides=settings)
 
 
-def test_lint_run_and_plan_reject_objects_with_the_alternative() -> None:
+def test_lint_and_run_reject_objects_with_the_alternative() -> None:
     message = "cannot run objects: .* read and write"
     with pytest.raises(ScenarioError, match=rf"yaml:\d+:\d+: .*{message} .* set pangu.model: explicit"):
         load(OBJECTS, ["pangu.model=batched"])
     unlinted = load(OBJECTS, ["pangu.model=batched"], lint=False)
     with pytest.raises(ScenarioError, match=message):
         build(unlinted)
-    with pytest.raises(ScenarioError, match=f"a plan .*{message}"):
-        check_plannable(load(OBJECTS).scenario)
 
 
 @pytest.mark.parametrize("monitoring", [[], ["shennong={}"]])

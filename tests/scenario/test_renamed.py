@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.faults.swarm.swarm import PROFILES
@@ -61,9 +62,28 @@ def test_a_removed_metric_is_an_error_with_its_remedy(old: str) -> None:
         parse_expectation(f"{old} == 0", library())
 
 
+@pytest.mark.parametrize("metric", [metric.name for metric in DURABILITY_METRICS if metric.name not in DESIGN_ROWS])
+def test_an_expectation_on_durability_names_the_target(metric: str) -> None:
+    with pytest.raises(ScenarioProblems) as found:
+        load_text(BASE + f"expect: [{metric} >= 1]")
+    (problem,) = found.value.problems
+    assert ":6:" in str(problem)
+    assert "feitian durability FILE --target" in problem.message
+
+
+@pytest.mark.parametrize(("old", "new"), [("plan", "feitian_sim.assess"), ("find", "feitian_sim.sweep")])
+def test_a_removed_function_names_its_replacement(old: str, new: str) -> None:
+    with pytest.raises(AttributeError, match=f"was removed: use {new}"):
+        getattr(feitian_sim, old)
+
+
 def test_every_name_of_the_last_release_exists_or_has_a_replacement() -> None:
     released = set((TESTS / "released_names.txt").read_text(encoding="utf-8").split())
     for name in sorted(released - list_keys() - list_metrics() - {*KEYS, *REMOVED, *METRICS, *REMOVED_METRICS}):
+        if name.partition(".")[0] in REMOVED:
+            with pytest.raises(ScenarioError, match="was removed: "):
+                meanings(name)
+            continue
         # A key that several sections share may now be listed under another path.
         assert name.endswith(tuple(POLICY_OPTIONS)) or meanings(name)
 

@@ -52,7 +52,7 @@ FLOWS = "id,start_s,src,dst,bytes\n0,0,0,1,1000000\n"
 
 # Every command is in exactly one of these tables. A word in braces is a folder of the fixture `hostile`.
 SIMULATES = {
-    *("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "plan", "check", "validate"),
+    *("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "check", "validate"),
     *("dayu apply", "dayu rollback", "dayu serve"),
 }
 READS_SCENARIO = {"lint", "show", "dayu plan", "dayu status"}
@@ -173,15 +173,6 @@ def test_security_md_names_every_function_of_the_api():
     (item,) = re.findall(r"- In Python, .*?\n-", SECURITY.read_text(encoding="utf-8"), re.DOTALL)
     functions = {name for name in feitian_sim.__all__ if name.islower() and name[0] != "_"} - {"paper_style"}
     assert functions <= set(re.findall(r"`(?:feitian_sim\.)?(\w+)`", item))
-
-
-def test_plan_executes_code_as_documented(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
-    scenario, marker = with_code(tmp_path)
-    # The scenario has no section `plan`, which is noticed after its code has run.
-    assert invoke(["plan", str(scenario), "-o", str(tmp_path)]) == ExitCode.REJECTED
-    assert marker.exists()
-    assert "executing the scenario's code in" in capsys.readouterr().err
-    assert documented_commands()["plan"][0].startswith("Executed")
 
 
 @pytest.mark.slow

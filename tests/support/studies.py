@@ -19,6 +19,6 @@ def study(kind: str, scenario: Path, **options: Any) -> StudyResult[Any]:
     return run_study(StudyRequest(params=import_kind(kind)(**params), scenario=scenario, **request), Execution(**options))
 
 
-run, sweep, compare, find, place, durability, plan = (
-    partial(study, kind) for kind in ("run", "sweep", "compare", "find", "place", "durability", "plan")
+run, sweep, compare, place, durability = (
+    partial(study, kind) for kind in ("run", "sweep", "compare", "place", "durability")
 )

@@ -55,20 +55,19 @@ def examples() -> dict[str, Path]:
 
 
 def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
-    """Run a scenario, its plan, or all its variants; returns the results folder and what is wrong with it."""
+    """Run a scenario, or all its variants; returns the results folder and what is wrong with it."""
     loaded = load(path)
     scenario = loaded.scenario
-    kind = "plan" if scenario.plan else "run" if not scenario.has_axes else "compare" if scenario.runs > 1 else "sweep"
+    kind = "run" if not scenario.has_axes else "compare" if scenario.runs > 1 else "sweep"
+    if any(line.is_of_design for line in loaded.requirements):
+        kind = "assessment"
     result = study(kind, path, output=output)
     directory, warnings = result.directory, result.warnings
-    if kind == "plan":
-        # Its expectations are about the planned cluster, not about the one in the file.
-        problems = [] if result.outcome == "met" else ["no purchase meets the requirements"]
+    if kind == "assessment":
+        problems = [] if result.details.chosen else ["no design meets the requirements"]
     elif kind == "run":
         verdicts = raise_violation(result).details.summary.verdicts
         problems = [f"did not hold: {row.text} (found {row.found})" for row in verdicts if not row.held]
-        # `feitian plan` and `feitian durability` evaluate such lines.
-        warnings = tuple(text for text in warnings if "does not evaluate" not in text)
     else:
         problems = _study_problems(result.study, result.details.outcomes if kind == "compare" else result.details)
     declared = loaded.scenario.expected_warnings

@@ -62,7 +62,6 @@ STEPS: Mapping[str, Step] = {
     "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), minutes=19),
     "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), minutes=2),
     "concurrency": Step(("make", "concurrency", "ARGS=--only narrow"), minutes=1),
-    "plans": Step(("make", "plans", "ARGS=-n 6"), minutes=3),
     "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), minutes=3),
     "checks": Step(
         ("make", "checks", f"ARGS=--seeds 3 --seed {_FIRST_CHECK_SEED}"), _list_scenarios("check"), minutes=12

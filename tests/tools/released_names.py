@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.expectations import STUDY_UNITS
 from feitian_sim.scenario.explain import described_keys
 from feitian_sim.scenario.glossary import CHOICES
 from feitian_sim.scenario.metrics import library
@@ -25,7 +25,7 @@ def list_keys() -> set[str]:
 
 def list_metrics() -> set[str]:
     """Return the ids of the metrics of runs and studies."""
-    return {*library().ids(), *STUDY_UNITS, *DESIGN_ROWS}
+    return {*library().ids(), *(metric.name for metric in DURABILITY_METRICS), *DESIGN_ROWS}
 
 
 if __name__ == "__main__":

@@ -49,13 +49,13 @@ def test_an_example_fails_on_what_it_does_not_declare(addition: str, reason: str
     assert reason is None or any(reason in text for text in outcome.reasons), outcome.reasons
 
 
-@pytest.mark.parametrize(("chosen", "reasons"), [("a purchase", []), (None, ["no purchase meets the requirements"])])
-def test_a_plan_passes_only_if_it_finds_a_purchase(
-    chosen: str | None, reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(("chosen", "reasons"), [(["rs-plus-3"], []), ([], ["no design meets the requirements"])])
+def test_an_assessment_passes_only_if_it_chooses_a_design(
+    chosen: list[str], reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     path = examples.examples()["pangu/plan"]
     warnings = load(path).scenario.expected_warnings
-    result = SimpleNamespace(outcome="met" if chosen else "missed", warnings=warnings, directory=tmp_path)
+    result = SimpleNamespace(details=SimpleNamespace(chosen=chosen), warnings=warnings, directory=tmp_path)
     monkeypatch.setattr(examples, "study", lambda *_, **__: result)
     assert outcome_of(path, tmp_path).reasons == reasons
 

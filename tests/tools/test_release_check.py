@@ -115,7 +115,7 @@ def test_every_step_is_a_make_target():
 
 
 def test_all_campaigns_fit_into_the_budget():
-    assert {"fuzz", "accuracy", "bottlenecks", "plans", "comparisons"} <= set(release_check.STEPS)
+    assert {"fuzz", "accuracy", "bottlenecks", "comparisons"} <= set(release_check.STEPS)
     minutes = [step.minutes for step in release_check.STEPS.values()]
     assert all(minutes)
     assert sum(minutes) <= release_check.BUDGET_MINUTES

@@ -16,7 +16,6 @@ from feitian_sim.experiments.assessment.model import (
     Missing,
     RepairOutcome,
     Risk,
-    Section,
     UnitLoss,
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
@@ -95,21 +94,6 @@ def describe_consequence(outcome: RepairOutcome, losses: Iterable[UnitLoss]) -> 
     return f"{reason}: {share}the lost data waits for the replacement"
 
 
-def find_section(name: str) -> Section | None:
-    """Return the section that gives a row of a design; None for the switch, which is of two designs."""
-    plain_name = split_row_name(name)[0].removeprefix(PREFIX)
-    sections = {
-        ("tolerated_",): Section.SURVIVAL,
-        ("usable_", "usd_"): Section.ROOM,
-        ("yearly_",): Section.YEARLY,
-        ("outage_",): Section.OUTAGE,
-        ("read_", "write_", "throughput_"): Section.CLIENTS,
-        ("growth_",): Section.GROWTH,
-        ("switch_",): None,
-    }
-    return next((section for starts, section in sections.items() if plain_name.startswith(starts)), Section.INCIDENTS)
-
-
 def _find_position(name: str) -> int:
     plain_name, loss = split_row_name(name)
     if plain_name not in DESIGN_ROWS:
@@ -155,9 +139,10 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
         yield f"design.tolerated_{survival.level}s_count", Cell(value=survival.tolerated)
         yield f"design.tolerated_available_{survival.level}s_count", Cell(value=survival.tolerated_available)
     if isinstance(room := assessment.room, Missing):
-        yield from _list_empty_cells(room, "design.usable_bytes", "design.usd_per_tb_year")
+        yield from _list_empty_cells(room, "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
     else:
         yield "design.usable_bytes", Cell(value=room.usable_bytes)
+        yield "design.usd_per_year", Cell(value=room.usd_per_year)
         yield "design.usd_per_tb_year", Cell(value=room.usd_per_tb_year)
     yield from _list_risk_cells(assessment.yearly, "design.yearly_loss_ratio", "design.yearly_loss_bytes")
     yield from _list_risk_cells(assessment.outage, "design.outage_loss_ratio", "design.outage_loss_bytes")

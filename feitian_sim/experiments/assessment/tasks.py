@@ -136,24 +136,6 @@ def assess_designs(
     )
 
 
-def assess_alone(
-    loaded: Loaded,
-    folder: Path,
-    label: str,
-    sections: Collection[Section],
-    *,
-    assumptions: Assumptions | None = None,
-    incidents: Sequence[str] = (),
-) -> Steps[tuple[Assumptions, Assessment] | str]:
-    """Assess one design in one task, by default under its own assumptions. The result is a reason if it is rejected."""
-    work = partial(_assess_alone, assumptions, tuple(sections), tuple(incidents))
-    (outcome,) = yield [DocumentTask(ScenarioSpec.of(loaded, 1), folder, label, "design.json", partial(_compute, work))]
-    result = _read_result(outcome)
-    if result.assumptions is None or result.assessment is None:
-        return result.rejection_reason
-    return result.assumptions, result.assessment
-
-
 def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple[Basis, ...]:
     """Return the tasks of :func:`assess_designs` by variant, from which the runner collects the diagnostics."""
     return tuple(
@@ -240,21 +222,6 @@ def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any
         notify("comparing its layout with today's")
         switch = measure_switch(_get_today(load_spec(request.switch_from), notify), design)
     document = dump_record(_Result(assessment=assessment, switch=switch))
-    return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}
-
-
-def _assess_alone(
-    assumptions: Assumptions | None,
-    sections: tuple[Section, ...],
-    incidents: tuple[str, ...],
-    loaded: Loaded,
-    notify: _Notify,
-) -> dict[str, Any]:
-    from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-
-    design = Design(loaded, notify=notify)
-    assumptions = assumptions or choose_assumptions(design)
-    document = dump_record(_Result(assumptions=assumptions, assessment=assess(design, assumptions, sections, incidents)))
     return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}
 
 

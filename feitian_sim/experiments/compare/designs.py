@@ -163,7 +163,7 @@ class CompareDesigns(StudyKind):
         """Raises ScenarioError for a name that is no row."""
         absent = tuple(f"{name}." for name in ("nuwa", *list_other_systems(base.scenario)))
         try:
-            lines = [line for line in base.requirements if line.is_of_design or not line.needs_study]
+            lines = list(base.requirements)
             selected = _expand(self.metrics, base)
             # The table has the time at risk over all units. That of one unit favours a design that underfills it.
             show = tuple(name for name in _expand(base.scenario.show, base) if name != AT_RISK)

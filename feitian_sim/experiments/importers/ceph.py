@@ -31,7 +31,7 @@ from feitian_sim.experiments.importers.crush_rule import (
 )
 from feitian_sim.experiments.importers.dump import Field, read_json, read_text
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import MAX_FILL, Host, Requests, Usage, size, some, storage_scenario
+from feitian_sim.experiments.importers.layout import MAX_FILL, Host, Usage, size, some, storage_scenario
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size, parse_size
@@ -521,16 +521,9 @@ def _pool(
 
 
 def _read_usage(totals: Field) -> Usage:
-    """Return the mean object size and the requests in a pool's ``stat_sum``."""
-
-    def count(key: str) -> float:
-        return read_count(totals[key])
-
-    return Usage(
-        object_bytes=math.ceil(count("num_bytes") / count("num_objects")) if count("num_objects") >= 1 else 0,
-        reads=Requests(count("num_read"), 1024 * count("num_read_kb")),
-        writes=Requests(count("num_write"), 1024 * count("num_write_kb")),
-    )
+    """Return the mean object size in a pool's ``stat_sum``."""
+    objects = read_count(totals["num_objects"])
+    return Usage(object_bytes=math.ceil(read_count(totals["num_bytes"]) / objects) if objects >= 1 else 0)
 
 
 def _scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:

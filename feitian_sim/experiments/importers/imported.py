@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import csv
 import io
-import json
 import os
 import textwrap
 from contextlib import ExitStack
@@ -36,8 +35,6 @@ class Imported:
     comments: dict[str, str] = field(default_factory=dict)
     #: Lines that end the file as comments. They are not escaped, so they must not contain untrusted text.
     footer: str = ""
-    #: The YAML of a second scenario for ``feitian plan``, which extends this one; empty for none. Not escaped either.
-    plan: str = ""
     #: The rows of the machine list, all with the same columns.
     machines: list[dict[str, str]] = field(default_factory=list)
     #: The map of a Ceph cluster. ``pangu.placement.map`` is added when it is written.
@@ -67,11 +64,8 @@ class Imported:
         return [" ".join(_wrapped(warning)) for warning in self.warnings]
 
     def files(self, name: str) -> dict[str, str]:
-        """Return the contents by file name: any plan, machine list and map, then the scenario ``name``."""
+        """Return the contents by file name: any machine list and map, then the scenario ``name``."""
         files, scenario = {}, self.scenario
-        if self.plan:
-            comment = "# What to buy: run `feitian plan` on this file. The prices, growth, load and limits are examples."
-            files[f"{Path(name).stem}.plan.yaml"] = f"{comment}\nextends: {json.dumps(f'./{name}')}\n{self.plan}"
         if self.machines:
             listed = f"{Path(name).stem}.machines.csv"
             machine_list = {"file": listed}

@@ -11,12 +11,9 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
-import numpy as np
-
 from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.hardware.machine_list import RESERVED
-from feitian_sim.kernel import SECOND, YEAR
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
@@ -30,41 +27,10 @@ MAX_FILL = 0.98
 #: which is most of the use below this fill.
 _MAX_COPIES_ON_HOST = 1.2
 _MIN_FILL = 0.05
-#: Disk accesses a second in the example load. At 20 ms for 1 MiB, they keep a hard disk 10% busy.
-_ACCESSES_PER_DISK = 5
-_ACCESSES_PER_SSD = 100
-#: The growth of the data in a year in the example plan.
-_GROWTH = 0.4
 #: An example that continues the scenario after its last fault.
 _FOOTER = """\
 To see the repair of a whole machine with `feitian run`, uncomment this fault. Nines are then only a bound.
   - {{kind: machine-loss, at: 1h, replace_after: 1d, target: {{machine: {lost}}}}}
-"""
-#: A plan for the imported cluster, after its line ``extends``.
-_PLAN = """\
-cluster:
-  costs: {{machine_usd: 6000, raw_tb_usd: 18, kwh_usd: 0.08}}  # a machine without disks, a raw terabyte, and power
-  # Further kinds that may be bought:
-  # machines: [{{name: dense, racks: 0, machine: {{disks: 24, disk: hdd-12tb, nic: 25Gbit/s, price_usd: 9000}}}}]
-# pangu: {{survey: {{fill_limit: 80%}}}}  # the fill that no disk may exceed, even after a rebuild; default 85%
-plan:
-  horizon: 3year
-  growth: {{data: {growth:.0%}/year}}  # the load grows alike, unless you add load:
-  buy: {{unit: machine}}  # like the last one in the list
-  keep: []  # what must not change: redundancy, placement, spread, repair
-  examples:  # these set nothing: the report names those that you have not replaced
-    - cluster.costs.machine_usd=6000
-    - cluster.costs.raw_tb_usd=18
-    - cluster.costs.kwh_usd=0.08
-    - plan.growth.data={growth:.0%}/year
-    - faults[0].rate=1%/year
-    - faults[1].rate=2%/year
-{rates}
-load:  # as it is today
-{loads}
-expect:  # in every year; the data must also fit
-  - durability.nines >= 11
-{latencies}
 """
 
 
@@ -86,30 +52,11 @@ class Host:
 
 
 @dataclass(frozen=True)
-class Requests:
-    """The reads or the writes that a dump has counted."""
-
-    count: float = 0
-    total_bytes: float = 0
-
-    def __bool__(self) -> bool:
-        """Return whether there were any with data."""
-        return self.count > 0 and self.total_bytes > 0
-
-    @property
-    def mean_bytes(self) -> int:
-        """The mean size of a request."""
-        return math.ceil(self.total_bytes / self.count)
-
-
-@dataclass(frozen=True)
 class Usage:
-    """What a dump says about the data and its requests."""
+    """What a dump says about the data."""
 
     #: The mean size of an object; 0 if it is unknown.
     object_bytes: int = 0
-    reads: Requests = Requests()
-    writes: Requests = Requests()
     #: The data of one round over all data pieces of a code; 0 if it is unknown.
     stripe_bytes: int = 0
 
@@ -282,10 +229,9 @@ def storage_scenario(
         "pangu.model": "Data, failures, repairs and open loads, without messages.",
         "pangu.spread": "The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level.",
         "pangu.dataset": "The data without redundancy. It stays the same if you change the hardware or the design.",
-        "faults": "Failure rates, for `feitian durability` and `feitian plan`. State yours.",
+        "faults": "Failure rates, for `feitian durability` and `feitian assess`. State yours.",
     }
     result.footer = _FOOTER.format(lost=json.dumps(lost))
-    result.plan = _write_plan(result, usage, scheme, hosts)
     return result
 
 
@@ -303,44 +249,6 @@ def _choose_file_bytes(result: Imported, usage: Usage, preset: PanguConfig, sche
         "repaired more slowly: state their size in pangu.dataset.file_size."
     )
     return file_bytes
-
-
-def _write_plan(result: Imported, usage: Usage, scheme: Redundancy, hosts: Sequence[Host]) -> str:
-    """Return the plan, whose load has the mix and the mean sizes of the dump, and account for it."""
-    counted = {op: requests for op, requests in (("read", usage.reads), ("write", usage.writes)) if requests}
-    mix = counted or {"read": Requests(1, _MIB)}
-    total = sum(requests.count for requests in mix.values())
-    if counted:
-        parts = (f"{each.count / total:.1%} {op}s of {size(each.mean_bytes)}" for op, each in mix.items())
-        result.read.append(f"Requests since the counters started, with their mean size: {' and '.join(parts)}.")
-    else:
-        result.assumed.append("The dump has no counts of reads and writes, so the plan's load is reads of 1MiB.")
-    per_disk = _ACCESSES_PER_SSD if all(host.solid_state for host in hosts) else _ACCESSES_PER_DISK
-    disks = sum(host.disks for host in hosts)
-    # With 1 % for rounding.
-    growth_bytes_per_s = 1.01 * _GROWTH * sum(host.used for host in hosts) * scheme.data_share_ratio / (YEAR / SECOND)
-    result.assumed.append(f"The plan's load accesses each disk {per_disk} times a second. State your rates.")
-    pieces = {"read": scheme.data_count, "write": scheme.width}
-    accesses = sum(requests.count * pieces[op] for op, requests in mix.items())
-    keys = {"read": "name: serving, read_size", "write": "name: writing, file_size"}
-    loads = []
-    rates = []
-    for op, requests in mix.items():
-        rate = per_disk * disks * requests.count / accesses
-        per_s = np.format_float_positional(rate, 6, fractional=False, trim="-")
-        rates.append(per_s)
-        arrival = f"{{kind: poisson, rate: {per_s}/s}}"
-        loads.append(f"  - {{kind: {op}, {keys[op]}: {format_size(requests.mean_bytes)}, arrival: {arrival}}}")
-        if op == "write" and (missing_bytes_per_s := growth_bytes_per_s - rate * requests.mean_bytes) > 0:
-            per_s = np.format_float_positional(missing_bytes_per_s / _MIB, 6, fractional=False, trim="-")
-            rates.append(per_s)
-            loads.append(
-                f"  - {{kind: write, name: growing, file_size: 1MiB, arrival: {{kind: poisson, rate: {per_s}/s}}}}"
-            )
-            result.assumed.append("These writes are less than the plan's growth, so the load growing writes the rest.")
-    latencies = (f"  - pangu.repair_{op}_latency_s.p99 < 200ms  # while a lost machine is rebuilt" for op in mix)
-    examples = (f"    - load[{index}].arrival.rate={per_s}/s" for index, per_s in enumerate(rates))
-    return _PLAN.format(growth=_GROWTH, rates="\n".join(examples), loads="\n".join(loads), latencies="\n".join(latencies))
 
 
 def _feasible(result: Imported, hosts: Sequence[Host], scheme: Redundancy, spread: dict[str, int]) -> dict[str, int]:

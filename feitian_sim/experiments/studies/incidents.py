@@ -1,4 +1,4 @@
-"""The standard incidents of comparisons and plans: what they hit, and how long their runs last.
+"""The standard incidents of comparisons: what they hit, and how long their runs last.
 
 A run without requests, the probe, finds how long the repair or the rebalancing takes. The runs under load are longer,
 so that their samples and their requests are spent on the incident. If that is too short, their length is doubled.
@@ -30,8 +30,6 @@ _START = format_duration(START_S * SECOND)
 #: How long a probe waits for the end.
 PROBE_S = 10 * YEAR // SECOND
 MAX_DOUBLINGS = 4
-#: The time under load in a plan whose probe never ends.
-ENDLESS_WINDOW_S = 86_400
 AT_RISK = "pangu.time_at_risk_s"
 BALANCING = "pangu.balancing_s"
 #: The run under load is this much longer than the probe's repair, and has at least this length.

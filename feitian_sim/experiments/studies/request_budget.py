@@ -1,4 +1,4 @@
-"""How many requests the run of an incident simulates, in comparisons and plans. The default budget suits any run."""
+"""How many requests the run of an incident simulates. The default budget suits any run."""
 
 from __future__ import annotations
 

@@ -142,7 +142,7 @@ class Study:
     @property
     def command(self) -> str:
         """The words after ``feitian`` that start a study of this kind."""
-        return {"find": "plan --find", "assessment": "compare --incidents"}.get(self.kind, self.kind)
+        return {"assessment": "compare --incidents"}.get(self.kind, self.kind)
 
     @property
     def run_count(self) -> int:
@@ -205,11 +205,11 @@ class Study:
         return tuple(
             create_warning(
                 "not-evaluated",
-                f"`feitian {self.command}` does not evaluate {line.text}: use `{line.command}`",
+                f"`feitian {self.command}` does not evaluate {line.text}: use `feitian assess FILE`",
                 subject=line.metric,
             )
             for line in self.base.requirements
-            if line.needs_study and self.kind != "find" and not (line.is_of_design and self.kind == "assessment")
+            if line.is_of_design and self.kind != "assessment"
         )
 
     def with_warnings(self, *more: Diagnostic) -> Study:

@@ -75,14 +75,6 @@ class CopysetPlacement(FixedGroupsPlacement):
     def _count_rounds(self, replicas: int) -> int:
         return max(1, -(-self.scatter_width // max(1, replicas - 1)))
 
-    def max_repair_peers(self, width: int) -> int:
-        """Return the scatter width, which is at least the rest of one copyset."""
-        return max(self.scatter_width, width - 1)
-
-    def max_repair_targets(self, width: int) -> int:
-        """Return the number of a server's copysets, each of which gets one substitute."""
-        return self._count_rounds(width)
-
     def given(self, rule: SpreadRule) -> CopysetPlacement:
         """Return a copy whose copysets keep ``rule``."""
         made = self.model_copy(deep=True)

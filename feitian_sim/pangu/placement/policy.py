@@ -267,14 +267,6 @@ class PlacementPolicy(StrictModel):
         """If each chunk stays within one pool of servers, return the pool of each server, or -1. Optional."""
         return None
 
-    def max_repair_peers(self, width: int) -> int | None:
-        """Return the most servers from which a lost one is rebuilt; None for all. Optional, for a plan's estimates."""
-        return None
-
-    def max_repair_targets(self, width: int) -> int | None:
-        """Return the most servers on which a lost one is rebuilt; None for all. Optional, for a plan's estimates."""
-        return None
-
     def restrict_targets(self, view: ClusterView, holders: Sequence[int], allowed: Mask) -> Mask:
         """Return those of the ``allowed`` servers for which a repair or drain beside ``holders`` waits. Optional.
 

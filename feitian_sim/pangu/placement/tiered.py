@@ -93,14 +93,6 @@ class TieredPlacement(FixedGroupsPlacement):
         sets = np.array(builder.built(self.scatter_width), dtype=np.int64).reshape(-1, self._replicas)
         self._add_sets(sets, np.ones(len(sets)))
 
-    def max_repair_peers(self, width: int) -> int:
-        """Return the scatter width, which is at least the rest of one copyset."""
-        return max(self.scatter_width, width - 1)
-
-    def max_repair_targets(self, width: int) -> int:
-        """Return the copysets that give a server the scatter width, each of which gets one substitute."""
-        return -(-self.scatter_width // max(1, width - 1))
-
     def _compute_costs(self, view: ClusterView, holders: Sequence[int]) -> Ints:
         """A server of the wrong tier breaks the rule, but less than one on the rack of a holder."""
         backups = int(self._backup[list(holders)].sum())

@@ -86,15 +86,6 @@ class Hierarchy:
             each = (low + high) / 2
         return low * width
 
-    def compute_worst_legal_bytes(self, limits: Limits, width: int, capacity_bytes: Ints) -> float:
-        """Return the most bytes in legal groups after the worst loss of one domain; 0 if a group has no legal place."""
-        capacity = capacity_bytes.astype(np.float64)
-        node_of = self._nodes[self._depth]
-        # Domains are interchangeable if they, and the domains above them, are equal in capacity and in disks.
-        sizes = [np.bincount(nodes, by)[nodes] for nodes in self._nodes[self._depth :] for by in (capacity, None)]
-        _, firsts = np.unique(np.column_stack(sizes), axis=0, return_index=True)
-        return min(self._max_stored_bytes(limits, width, capacity * (node_of != node_of[first])) for first in firsts)
-
     def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
         """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: its size and its disks."""
         taken = self._taken(limits, np.ones(len(self._nodes[0])), 1.0)

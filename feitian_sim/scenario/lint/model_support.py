@@ -52,17 +52,6 @@ def check_support(scenario: Scenario) -> None:
         raise ScenarioError("\n".join(f"{dotted(path)}: {message}" for path, message in unsupported.items()))
 
 
-def check_plannable(scenario: Scenario) -> None:
-    """Raise ScenarioError for what a plan cannot run. It always uses batched Pangu, and no faults at fixed times."""
-    if scenario.pangu is None:
-        return
-    batched = scenario.model_copy(update={"pangu": scenario.pangu.model_copy(update={"model": "batched"})})
-    unused = [("faults", index) for index, fault in enumerate(scenario.faults) if fault.at is not None]
-    for path, what in _list_omitted_by_pangu(batched):
-        if path[:2] not in unused:
-            raise ScenarioError(f"{dotted(path)}: a plan uses Pangu's batched model, which {what} leave it out")
-
-
 def list_controller_limits(scenario: Scenario) -> dict[str, str]:
     """Return an error message for each command, gauge and kind of fact that the models cannot give a controller."""
     batched = list_batched(scenario)

@@ -53,7 +53,7 @@ def find_unassessed(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Pr
     for part in parts:
         if part.key in controllers or part.key.startswith("faults["):
             message = (
-                f"the batched model cannot run {part.reference} in a plan or an estimate of durability: simulate it with "
+                f"the batched model cannot run {part.reference} in an estimate of durability: simulate it with "
                 f"`feitian run`, or leave {part.key} out"
             )
             yield Problem(part.position, message, part.key)

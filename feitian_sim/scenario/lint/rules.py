@@ -15,9 +15,7 @@ from feitian_sim.faults.kinds.rpc_failures import RpcFailure
 from feitian_sim.faults.targets import target_problems
 from feitian_sim.faults.traces.replay import check_trace
 from feitian_sim.faults.triggers import name_problem
-from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.inventory import matches
-from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
@@ -395,7 +393,7 @@ def expectations_are_measurable(partial_scenario: PartialScenario) -> Iterator[P
             line = parse_expectation(text, library(partial_scenario.scenario.subsystems))
         except ValueError:
             continue
-        if not line.needs_study:
+        if not line.is_of_design:
             yield from (
                 partial_scenario.problem(path, message) for message in _unmeasurable(partial_scenario, line.metric)
             )
@@ -403,17 +401,6 @@ def expectations_are_measurable(partial_scenario: PartialScenario) -> Iterator[P
             yield partial_scenario.problem(
                 path, f"{line.metric} is about stored data: add the section pangu with a dataset"
             )
-
-
-def plan_fits(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Check that ``plan`` buys a kind of machine that exists."""
-    plan = partial_scenario.scenario.plan
-    if plan is None or not partial_scenario.is_valid(("plan",), ("cluster",)):
-        return
-    try:
-        kind_to_add(partial_scenario.scenario.cluster, plan.buy.kind)
-    except ScenarioError as error:
-        yield partial_scenario.problem(("plan", "buy", "kind"), str(error))
 
 
 def shown_metrics_are_measurable(partial_scenario: PartialScenario) -> Iterator[Problem]:
@@ -615,7 +602,6 @@ CHECKS: tuple[Check, ...] = (
     check_is_possible,
     metrics_are_known,
     expectations_are_measurable,
-    plan_fits,
     shown_metrics_are_measurable,
     published_metrics_exist,
 )

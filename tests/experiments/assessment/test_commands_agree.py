@@ -15,7 +15,7 @@ from feitian_sim.report.design_rows import list_rows
 from feitian_sim.scenario import load
 
 SURVIVAL = {"design.tolerated_machines_count", "design.tolerated_available_machines_count"}
-ROOM = {"design.usable_bytes", "design.usd_per_tb_year"}
+ROOM = {"design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year"}
 
 
 @pytest.mark.release
@@ -31,10 +31,6 @@ def test_each_quantity_is_identical_in_all_commands(
     Path("report.txt").write_text(report)
     assert invoke(["import", "hdfs", "report.txt", "--disks", "2", "-o", "c.yaml"]) == 0
     imported = " ".join(capsys.readouterr().out.split())
-    Path("plan.yaml").write_text(
-        "extends: ./c.yaml\ncluster: {costs: {machine_usd: 6000, raw_tb_usd: 18}}\n"
-        "plan: {horizon: 1year, growth: {data: 1%/year}, keep: [redundancy, placement, spread, repair]}\n"
-    )
 
     def run(*arguments: str) -> Any:
         assert invoke([*arguments, "--json", "--no-figures", "-j", "1"]) == 0
@@ -44,11 +40,9 @@ def test_each_quantity_is_identical_in_all_commands(
         "compare": read_table(run("compare", "c.yaml", "--incidents")),
         "place": read_table(run("place", "c.yaml")),
         "durability": read_table(run("durability", "c.yaml")["designs"]),
-        "plan": read_table(run("plan", "plan.yaml")["today"]),
     }
     cells = {command: dict(table.columns[0].cells) for command, table in tables.items()}
     assert cells["place"].keys() >= SURVIVAL | ROOM
-    assert cells["plan"].keys() >= SURVIVAL | ROOM
     assert cells["durability"].keys() >= {"design.yearly_loss_ratio", "design.outage_loss_ratio"}
     for command, own in cells.items():
         assert own == {name: cells["compare"][name] for name in own}, command

@@ -15,6 +15,7 @@ from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assessment, Missing, RepairOutcome, Room, Section, UnitLoss
 from feitian_sim.experiments.assessment.room import describe_limit
+from feitian_sim.experiments.assessment.rows import list_cells
 from feitian_sim.experiments.studies.incidents import create_loss
 from feitian_sim.scenario import build, load, load_text
 
@@ -66,6 +67,14 @@ def test_a_stalled_repair_tells_the_rule_from_the_map(racks: int, attempts: int,
     pangu = {"dataset": {"bytes": "10GB"}, "placement": {"kind": "crush", "groups": 128, "attempts": attempts}}
     losses = list_losses(create_design(create_cluster(racks), pangu), "rack")["rack"]
     assert {loss.is_unmapped for loss in losses if loss.outcome is RepairOutcome.NO_PLACE} == {is_unmapped}
+
+
+def test_the_yearly_cost_is_the_price_over_the_lifetime() -> None:
+    """Five machines of 1,000 USD with 0.04 TB of disks at 500 USD a TB cost 5,100 USD, over four years. Power is free."""
+    costs = {"machine_usd": 1000, "raw_tb_usd": 500, "life_years": 4, "kwh_usd": 0}
+    design = create_design(create_cluster(5, costs=costs), {"dataset": {"bytes": "2GB"}})
+    cells = list_cells([assess_alone(design, Section.ROOM)], choose_assumptions(design))
+    assert cells["design.usd_per_year"].value == pytest.approx(1275)
 
 
 @pytest.mark.parametrize("data", ["20GB", "1500GB"])

@@ -35,7 +35,6 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.batched import BatchedRuns
 
 ASSUMPTIONS = Assumptions(fill_limit=0.85, reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)
-#: The case file-with-a-plan-cannot-be-compared, with less data.
 PLANNED = {
     "name": "planned",
     "duration": "30m",
@@ -46,7 +45,6 @@ PLANNED = {
         "costs": {"machine_usd": 6000, "raw_tb_usd": 18},
     },
     "pangu": {"model": "batched", "dataset": {"bytes": "16GB"}, "survey": {"fill_limit": "70%"}},
-    "plan": {},
 }
 
 

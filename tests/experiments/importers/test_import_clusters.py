@@ -423,18 +423,15 @@ def test_a_large_cluster_keeps_its_chunk_size_and_cost_of_repair(imported: Impor
 @pytest.mark.parametrize(
     ("kind", "dump"), [("ceph", report()), ("hdfs", THREE.replace("10.0.0.0", "1e3"))], ids=["ceph", "hdfs"]
 )
-def test_the_plan_loads_with_the_uncommented_example(imported: Import, kind: str, dump: Any):
+def test_the_scenario_loads_with_the_uncommented_example(imported: Import, kind: str, dump: Any):
     """As imported, every fault has a rate, so that nines are an estimate and not a bound."""
     scenario = imported(kind, dump)
-    assert scenario.plan is None
     assert [fault.at for fault in scenario.faults] == [None, None]
+    assert [path.name for path in Path().glob("scenario*.yaml")] == ["scenario.yaml"]
     head, faults, tail = Path("scenario.yaml").read_text().partition("\nfaults:")
     Path("scenario.yaml").write_text(head + faults + re.sub(r"(?m)^# (?!To )", "", tail))
-    edited: Any = load("scenario.plan.yaml").scenario
-    assert (edited.plan.years, edited.plan.growth.data, len(edited.expect)) == (3, 0.4, 2)
-    assert edited.load[0].arrival.rate == 5 * scenario.cluster.disk_count
+    edited: Any = load("scenario.yaml").scenario
     assert re.fullmatch(r"h\d+" if kind == "ceph" else "1e3", *edited.faults[2].target.machine)
-    assert "machine_usd" in edited.cluster.costs.model_fields_set
 
 
 @pytest.mark.parametrize(("version", "balancer"), [("14.2.22", False), ("16.2.15", True)])
@@ -446,25 +443,19 @@ def read_account() -> str:
     return " ".join(line.lstrip("# ") for line in Path("scenario.yaml").read_text().splitlines())
 
 
-def test_a_report_gives_the_object_size_and_the_mix_of_requests(imported: Import):
-    """24 disks take 120 accesses a second. Three reads and a write of three replicas take six."""
+def test_a_report_gives_the_object_size(imported: Import):
     dump = report()
-    counters = {"num_objects": 1 << 25, "num_read": 300, "num_read_kb": 2400, "num_write": 100, "num_write_kb": 3200}
+    counters = {"num_objects": 1 << 25}
     dump["pool_stats"][1]["stat_sum"] |= counters
     assert imported("ceph", dump).pangu.dataset.file_size.expected() == 64 << 10
-    reads, writes = load("scenario.plan.yaml").scenario.load
-    assert (reads.read_size.expected(), reads.arrival.rate) == (8 << 10, 60)
-    assert (writes.file_size.expected(), writes.arrival.rate) == (32 << 10, 20)
-    assert "75.0% reads of 8.2 kB and 25.0% writes of 32.8 kB" in read_account()
     # Its 800 million replicas are placed in weighted rows.
     assert list_survival(load("scenario.yaml"))["machine"].unit_count == 12
 
 
 @pytest.mark.parametrize(("kind", "dump"), [("ceph", report()), ("ceph", tree()), ("hdfs", THREE)], ids=range(3))
-def test_an_import_says_what_it_assumes_about_objects_and_requests(imported: Import, kind: str, dump: Any):
+def test_an_import_says_what_it_assumes_about_objects(imported: Import, kind: str, dump: Any):
     imported(kind, dump)
     assert "The dump has no object size" in read_account()
-    assert "The dump has no counts of reads and writes" in read_account()
 
 
 @pytest.mark.slow

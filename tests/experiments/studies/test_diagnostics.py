@@ -74,15 +74,6 @@ def test_a_comparison_does_not_advise_waiting_for_a_lost_majority(tmp_path: Path
     assert "duration" not in screen
 
 
-@pytest.mark.slow
-def test_a_plan_has_the_notes_of_a_run_of_its_recommendation(tmp_path: Path) -> None:
-    plan = feitian_sim.plan(STATEMENTS / "plan-drops-every-note.yaml", output=tmp_path, jobs=1)
-    run = feitian_sim.run(plan.directory / "recommended" / "scenario.yaml", output=tmp_path, jobs=1)
-    (note,) = (each for each in run.diagnostics if each.code == "low-fill")
-    assert note in plan.diagnostics
-    assert note.message in repr(plan)
-
-
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(
     ("setting", "code", "phrase"),

@@ -20,7 +20,6 @@ from feitian_sim.api.functions import RESULT_TYPES
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.kinds import KINDS, import_kind
-from feitian_sim.experiments.planning.option import Option
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import is_presentation, list_user_files
@@ -36,7 +35,6 @@ from feitian_sim.report.model import Priority
 from feitian_sim.report.renderers.html import format_page
 from feitian_sim.report.renderers.notebook import format_cell
 from feitian_sim.report.renderers.terminal import format_screen
-from tests.support.small_plan import SMALL
 
 QUEUE = """\
 name: queue
@@ -101,10 +99,6 @@ CASES = {
         lambda path, **more: feitian_sim.sensitivity(path, metric=MEAN, keys=CORES, runs=2, max_runs=4, **more),
         "hardware.request",
     ),
-    "find": Case(
-        QUEUE, f"plan --find {CORES}=1..4 --runs 2",
-        lambda path, **more: feitian_sim.find(path, CORES, 1, 4, runs=2, **more), "hardware.request",
-    ),
     "place": Case(
         CELL, "place --vary pangu.replicas=2,3 --vary duration=1h,2h",
         lambda path, **more: feitian_sim.place(path, {"pangu.replicas": [2, 3], "duration": ["1h", "2h"]}, **more),
@@ -115,17 +109,8 @@ CASES = {
         lambda path, **more: feitian_sim.durability(path, {"pangu.replicas": [2, 3]}, runs=2, target=1, **more),
         "faults.started",
     ),
-    "plan": Case(
-        SMALL.replace("plan: {", "plan: {keep: [placement, repair], ").replace("4TB", "6TB").replace("2year", "1year")
-        + "expect: [pangu.time_at_risk_s < 1year]\n",
-        "plan --vary pangu.replicas=2,3 --runs 2 --no-confirm --simulate-sensitivity",
-        lambda path, **more: feitian_sim.plan(
-            path, {"pangu.replicas": [2, 3]}, runs=2, confirm=False, simulate_sensitivity=True, **more
-        ),
-        "faults.started",
-    ),
 }  # fmt: skip
-FAST = ("run", "sweep", "compare", "find")
+FAST = ("run", "sweep", "compare")
 EVERY_KIND = [kind if kind in FAST else pytest.param(kind, marks=pytest.mark.slow) for kind in KINDS]
 
 
@@ -375,9 +360,7 @@ DECISIONS = {
     "compare": "recommended",
     "assessment": "chosen",
     "sensitivity": "without_effect",
-    "find": "value",
     "durability": "target",
-    "plan": "schedule",
 }
 
 
@@ -400,7 +383,7 @@ def test_no_decision_depends_on_a_message_or_a_label(
     monkeypatch.setattr(
         Diagnostic, "__init__", lambda self, message, **fields: create(self, message=_scramble(message), **fields)
     )
-    for owner, name in ((Point, "label"), (Point, "name"), (Option, "name")):
+    for owner, name in ((Point, "label"), (Point, "name")):
         read = vars(owner)[name].fget
         monkeypatch.setattr(owner, name, property(lambda self, read=read: _scramble(read(self))))
     # The user names a baseline by its label.

@@ -174,7 +174,7 @@ def test_an_import_keeps_the_fullest_disk(tmp_path: Path):
     """
     file, chunks = tmp_path / "x.yaml", ("pangu.chunk_size=512MiB", "pangu.dataset.file_size=512MiB")
     import_ceph([CASES / "uneven-disks.json"]).write(file)
-    loaded = load(file, (*chunks, "plan={horizon: 1year}"))
+    loaded = load(file, chunks)
     room = find_room(loaded)
     assert room.limiting_disk.startswith("osd.3")
     assert survey_of(loaded).disks.maximum == pytest.approx(0.798, abs=0.005)

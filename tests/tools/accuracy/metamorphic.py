@@ -17,6 +17,7 @@ from feitian_sim.experiments import bottleneck
 from feitian_sim.kernel.units import parse_size
 from feitian_sim.pangu.throttle import Throttle
 from feitian_sim.scenario import Loaded, RunResult
+from tests.support import busiest_resource
 from tests.support.utilisation import find_activity
 from tests.tools.accuracy.bounds import COPIES, LATENCIES
 from tests.tools.accuracy.differential import BATCHED, models_of
@@ -102,7 +103,7 @@ def _value_of(scenario: BaseModel, key: str) -> Any:
 
 
 def check_limit(trial: Trial) -> Iterator[Finding]:
-    """Copies report their utilisation. Doubling the resource that a plan would name helps, or moves the limit."""
+    """Copies report their utilisation. Doubling the resource that is named as the limit helps, or moves the limit."""
     models = models_of(trial.scenario)
     model = models[trial.scenario.seed % len(models)]
     base = trial.run(model)
@@ -124,7 +125,7 @@ def check_limit(trial: Trial) -> Iterator[Finding]:
 
 def _limit_keys(run: Run) -> dict[str, str]:
     """Return the scenario key of each bottleneck, by its subject."""
-    load = bottleneck.load_bottleneck(run.metrics) if run.loaded.scenario.load else None
+    load = busiest_resource.load_bottleneck(run.metrics) if run.loaded.scenario.load else None
     limits = {
         "time at risk": bottleneck.detection_bottleneck(run.metrics),
         "repair": bottleneck.repair_bottleneck(run.metrics),

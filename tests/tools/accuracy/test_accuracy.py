@@ -21,6 +21,7 @@ from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.wiring import ActiveMaster
 from feitian_sim.scenario.platform.batched import BatchedRuns
+from tests.support import busiest_resource
 from tests.support.pangu.copy_scenarios import DRAIN, REPLACEMENT
 from tests.support.timing import HANG_TIMEOUT_S
 from tests.tools.accuracy import agreement, campaign, metamorphic, samples
@@ -128,7 +129,7 @@ def test_a_latency_that_leaves_out_a_wait_breaks_littles_law():
 def test_a_wrong_limit_line_is_found(monkeypatch):
     assert not evaluate(trial_of(READS), ["limit"])
     monkeypatch.setattr(
-        bottleneck, "load_bottleneck", lambda *_: bottleneck.Bottleneck("CPU", 1, "cluster.machine.cores")
+        busiest_resource, "load_bottleneck", lambda *_: bottleneck.Bottleneck("CPU", 1, "cluster.machine.cores")
     )
     assert list(evaluate(trial_of(READS), ["limit"])) == ["limit: cluster.machine.cores does not limit load"]
 

@@ -1,1 +1,0 @@
-"""Planning: the smallest purchase, or the value of one key, that meets a scenario's requirements."""

@@ -1,1 +1,0 @@
-"""The oracles of ``feitian plan``: its search and its formulas, on random mixed clusters."""
