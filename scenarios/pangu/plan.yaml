@@ -4,7 +4,7 @@ question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bou
 description: >-
   Run this with `feitian assess`, and add `--objective design.usd_per_year`. The variants are the candidates for the purchase.
   By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at the fill limit. With one machine as room to rebuild, capacity
-  alone needs at least 19 machines for three replicas, 10 for rs-4-2, and 9 for rs-6-2. Uneven disks need some more.
+  alone needs at least 19 machines for three replicas, and 10 for rs-4-2. The exit code is 1, as some candidates are too small.
 seed: 42
 # For `feitian run`. An assessment simulates each loss until the repair ends.
 duration: 1h
@@ -35,9 +35,9 @@ faults:
 
 variants:
   today: {}
-  replicas-plus-12: {cluster: {added: {machines: 12, rebalanced: true}}}
+  replicas-plus-11: {cluster: {added: {machines: 11, rebalanced: true}}}
+  rs-plus-1: {cluster: {added: {machines: 1, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
   rs-plus-2: {cluster: {added: {machines: 2, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
-  rs-plus-3: {cluster: {added: {machines: 3, rebalanced: true}}, pangu: {redundancy: rs-4-2}}
 
 # What a candidate must meet. The latency is measured with today's data and load.
 expect:

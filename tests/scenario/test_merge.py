@@ -146,7 +146,6 @@ def test_repeating_a_value_keeps_the_preset(case, settings):
         ("cluster.machine.disk", "{preset: ssd-1tb, seek: 1ms}", "{preset: hdd-2tb}", "{preset: hdd-2tb}"),
         ("cluster.zones", "{count: 1, latency: 9ms}", "3", "{count: 3, latency: 9ms}"),
         ("cluster.network", "{}", "{_replace: true, oversubscription: 2}", "{kind: tree, oversubscription: 2}"),
-        ("cluster.added", "{racks: 1}", "{kind: big}", "{racks: 1, kind: big}"),
     ],
 )
 def test_the_rule(case, key, below, layer, expected):
@@ -154,6 +153,15 @@ def test_the_rule(case, key, below, layer, expected):
     for part in key.split("."):
         data = data[part]
     assert data == read_yaml(expected)
+
+
+def test_kind_is_an_ordinary_key_where_all_kinds_have_the_same_keys(case):
+    settings = [
+        "cluster.machines=[{name: old}, {name: big, racks: 0}]",
+        "cluster.added={racks: 1}",
+        "cluster.added={kind: big}",
+    ]
+    assert load(case, settings, lint=False).data["cluster"]["added"] == {"racks": 1, "kind": "big"}
 
 
 def test_an_override_edits_an_item_of_a_list():

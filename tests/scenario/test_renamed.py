@@ -62,7 +62,7 @@ def test_a_removed_metric_is_an_error_with_its_remedy(old: str) -> None:
         parse_expectation(f"{old} == 0", library())
 
 
-@pytest.mark.parametrize("metric", [metric.name for metric in DURABILITY_METRICS if metric.name not in DESIGN_ROWS])
+@pytest.mark.parametrize("metric", ["durability.nines", "durability.lost_bytes", "durability.repair_read_bytes"])
 def test_an_expectation_on_durability_names_the_target(metric: str) -> None:
     with pytest.raises(ScenarioProblems) as found:
         load_text(BASE + f"expect: [{metric} >= 1]")

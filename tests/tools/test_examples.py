@@ -49,7 +49,7 @@ def test_an_example_fails_on_what_it_does_not_declare(addition: str, reason: str
     assert reason is None or any(reason in text for text in outcome.reasons), outcome.reasons
 
 
-@pytest.mark.parametrize(("chosen", "reasons"), [(["rs-plus-3"], []), ([], ["no design meets the requirements"])])
+@pytest.mark.parametrize(("chosen", "reasons"), [(["rs-plus-2"], []), ([], ["no design meets the requirements"])])
 def test_an_assessment_passes_only_if_it_chooses_a_design(
     chosen: list[str], reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):

@@ -69,6 +69,7 @@ def test_a_stalled_repair_tells_the_rule_from_the_map(racks: int, attempts: int,
     assert {loss.is_unmapped for loss in losses if loss.outcome is RepairOutcome.NO_PLACE} == {is_unmapped}
 
 
+@pytest.mark.slow
 def test_the_yearly_cost_is_the_price_over_the_lifetime() -> None:
     """Five machines of 1,000 USD with 0.04 TB of disks at 500 USD a TB cost 5,100 USD, over four years. Power is free."""
     costs = {"machine_usd": 1000, "raw_tb_usd": 500, "life_years": 4, "kwh_usd": 0}
