@@ -31,6 +31,7 @@ def test_the_table_has_one_unit_for_each_row():
         ["  with service continuing", "1/1/1", "1/1/1"],
         ["usable, room to rebuild a rack, TB", "380", "95"],
         ["  cost per TB and year, USD", "100", "400"],
+        ["cost per year, USD", "38,000", "38,000"],
         ["loss in a year, chance per million", "0.013", "0.052"],
         ["  size of a loss, GB", "1", "1"],
         ["loss in a power outage, chance per million", "1,300", "20"],

@@ -220,7 +220,7 @@ class Study:
         unshown = (
             create_warning(
                 "not-evaluated",
-                f"`feitian {self.command}` does not show {name}: use `feitian compare FILE --incidents`",
+                f"`feitian {self.command}` does not show {name}: use `feitian assess FILE`",
                 subject=f"show {name}",
             )
             for name in scenario.show

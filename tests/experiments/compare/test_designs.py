@@ -148,7 +148,7 @@ def test_a_run_points_to_the_command_that_evaluates_a_row(tmp_path: Path) -> Non
     path = _write(tmp_path, expect=["design.usable_bytes > 1GB"], show=["design.switch_ratio"])
     for kind, count in ((Run(), 2), (CompareDesigns(), 0)):
         study = kind.prepare(StudyRequest(params=kind, scenario=path))
-        assert sum("use `feitian compare FILE --incidents`" in warning.message for warning in study.diagnostics) == count
+        assert sum("use `feitian assess FILE`" in warning.message for warning in study.diagnostics) == count
 
 
 def test_a_named_row_adds_the_incident_that_it_needs(tmp_path: Path) -> None:
