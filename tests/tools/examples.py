@@ -64,7 +64,8 @@ def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
     result = study(kind, path, output=output)
     directory, warnings = result.directory, result.warnings
     if kind == "assessment":
-        problems = [] if result.details.chosen else ["no design meets the requirements"]
+        is_met = any(column.assessments and not column.missed for column in result.details.columns)
+        problems = [] if is_met else ["no design meets the requirements"]
     elif kind == "run":
         verdicts = raise_violation(result).details.summary.verdicts
         problems = [f"did not hold: {row.text} (found {row.found})" for row in verdicts if not row.held]

@@ -49,13 +49,16 @@ def test_an_example_fails_on_what_it_does_not_declare(addition: str, reason: str
     assert reason is None or any(reason in text for text in outcome.reasons), outcome.reasons
 
 
-@pytest.mark.parametrize(("chosen", "reasons"), [(["rs-plus-2"], []), ([], ["no design meets the requirements"])])
-def test_an_assessment_passes_only_if_it_chooses_a_design(
-    chosen: list[str], reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize(
+    ("missed", "reasons"), [([], []), (["design.usable_bytes"], ["no design meets the requirements"])]
+)
+def test_an_assessment_passes_only_if_a_design_meets_the_requirements(
+    missed: list[str], reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     path = examples.examples()["pangu/plan"]
     warnings = load(path).scenario.expected_warnings
-    result = SimpleNamespace(details=SimpleNamespace(chosen=chosen), warnings=warnings, directory=tmp_path)
+    table = SimpleNamespace(columns=[SimpleNamespace(assessments=["one layout"], missed=missed)])
+    result = SimpleNamespace(details=table, warnings=warnings, directory=tmp_path)
     monkeypatch.setattr(examples, "study", lambda *_, **__: result)
     assert outcome_of(path, tmp_path).reasons == reasons
 
