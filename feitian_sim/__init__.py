@@ -53,11 +53,11 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from feitian_sim.api.functions import (
+        assess,
         check,
         compare,
         durability,
         load,
-        place,
         resume,
         run,
         sensitivity,
@@ -69,7 +69,6 @@ if TYPE_CHECKING:
         ComparisonResults,
         DesignResults,
         DurabilityResults,
-        PlacementResults,
         Results,
         SensitivityResults,
         WhyResults,
@@ -85,18 +84,17 @@ __all__ = [
     "EnvironmentFailure",
     "FeitianError",
     "InvariantError",
-    "PlacementResults",
     "Results",
     "ScenarioError",
     "ScenarioWarning",
     "SensitivityResults",
     "WhyResults",
+    "assess",
     "check",
     "compare",
     "durability",
     "load",
     "paper_style",
-    "place",
     "resume",
     "run",
     "sensitivity",
@@ -110,6 +108,7 @@ _MODULES = ("kernel.errors", "api.results", "api.functions", "report.style")
 _REPLACED = {
     "find": "feitian_sim.sweep, with the values to try",
     "plan": "feitian_sim.assess, with the purchases as variants and the objective design.usd_per_year",
+    "place": "feitian_sim.assess, with quick=True",
 }
 
 if not TYPE_CHECKING:

@@ -15,9 +15,10 @@ from .markup import definition, joined
 _INTRODUCTION = """\
 # The table of designs
 
-`feitian compare --incidents` prints this table; see [Compare storage designs](../how-to/compare-policies.md).
-`place`, `durability` and the importers show parts of it, with the same definitions. Each column is a design,
-and the first is today's. The rows of a column describe data that was written under its own policy.
+`feitian assess` prints this table; see [Compare storage designs](../how-to/compare-policies.md).
+`assess --quick`, `durability` and the importers show parts of it, with the same definitions.
+Each column is a design, and the first is today's.
+The rows of a column describe data that was written under its own policy.
 
 The rows are listed in the order of the screen, under the labels that it prints. A label ends with its unit, and "unit"
 below stands for a level, as in `worst rack` or `read p99 before a machine loss`. A table has only the rows that apply.

@@ -30,16 +30,14 @@ from feitian_sim.api.results import (
     ComparisonResults,
     DesignResults,
     DurabilityResults,
-    PlacementResults,
     Results,
     SensitivityResults,
     WhyResults,
 )
 from feitian_sim.experiments import kinds
+from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
-from feitian_sim.experiments.compare.designs import CompareDesigns
 from feitian_sim.experiments.durability.study import Durability
-from feitian_sim.experiments.place.place import Place
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.experiments.runs.executors import InProcessEngine
@@ -64,12 +62,12 @@ from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, announcing, trust_level, trusting
 
-AnyResults = Results | ComparisonResults | DesignResults | PlacementResults | DurabilityResults | SensitivityResults
+AnyResults = Results | ComparisonResults | DesignResults | DurabilityResults | SensitivityResults
 _R = TypeVar("_R", bound=AnyResults)
 #: By the name of the kind of study.
 RESULT_TYPES: dict[str, type[AnyResults]] = {
-    "run": Results, "sweep": Results, "compare": ComparisonResults, "place": PlacementResults,
-    "durability": DurabilityResults, "sensitivity": SensitivityResults, "assessment": DesignResults,
+    "run": Results, "sweep": Results, "compare": ComparisonResults,
+    "durability": DurabilityResults, "sensitivity": SensitivityResults, "assess": DesignResults,
 }  # fmt: skip
 
 
@@ -127,6 +125,18 @@ def _open(results_type: type[_R], result: StudyResult[Any], call: Call) -> _R:
     results = results_type(result.directory)
     results.session_classes = call.classes
     return results
+
+
+def _replace_section(call: Call, section: str, fragments: Mapping[str, Mapping[str, Any]] | None) -> None:
+    """Replace the scenario's ``variants`` or ``conditions``, unless ``fragments`` is None."""
+    if fragments is not None:
+        call.overrides += (format_replacement(section, call.plain(fragments, section)),)
+
+
+def _add_variants(call: Call, variants: Mapping[str, Mapping[str, Any]] | None, vary: Vary | None) -> Vary | None:
+    """Replace the scenario's named variants, and return ``vary`` with their axis first."""
+    _replace_section(call, "variants", variants)
+    return {VARIANT: list(variants), **call.axes(vary)} if variants else vary
 
 
 @exclusive()
@@ -244,7 +254,6 @@ def compare(
     *,
     variants: Mapping[str, Mapping[str, Any]] | None = None,
     conditions: Mapping[str, Mapping[str, Any]] | None = None,
-    incidents: bool | str | Sequence[str] = False,
     overrides: Overrides = None,
     seed: Integer | None = None,
     runs: Integer | None = None,
@@ -259,7 +268,8 @@ def compare(
     precision: float | None = None,
     of: str | None = None,
     max_runs: Integer = 200,
-) -> ComparisonResults | DesignResults:
+    incidents: None = None,
+) -> ComparisonResults:
     """Compare variants of a scenario under the same random draws, as ``feitian compare`` does.
 
     The others are compared with the first variant, or with the one whose label is ``baseline``. With ``precision``, runs
@@ -270,26 +280,15 @@ def compare(
 
     ``variants`` and ``conditions`` map names to fragments of a scenario, and replace its sections of these names.
 
-    With ``incidents``, each variant is assessed as a storage design, and one design is enough. The result is then a
-    ``DesignResults``. ``True`` loses a unit of every level. A list has any of ``all``, ``disk``, ``machine``, ``rack``,
-    ``power_domain``, ``zone`` and ``growth``, or a named loss such as ``machine=ada``. ``runs`` is the number of layouts.
+    ``incidents`` only raises a ScenarioError that names its replacement, ``assess``.
     """
-    call, label = Call(scenario, overrides), None if baseline is None else str(baseline)
-    for section, fragments in (("variants", variants), ("conditions", conditions)):
-        if fragments is not None:
-            call.overrides += (format_replacement(section, call.plain(fragments, section)),)
-    if variants:
-        vary = {VARIANT: list(variants), **call.axes(vary)}
-    params: dict[str, Any]
-    if incidents:
-        unused = {"conditions": conditions, "precision": precision, "of": of, "max_runs": None if max_runs == 200 else 1}
-        if name := next((name for name, value in unused.items() if value is not None), None):
-            raise ScenarioError(f"{name} has no effect with incidents: leave out one of them")
-        listed = parse_incidents(ALL_LEVELS if incidents is True else incidents)
-        params = {"incidents": listed, "baseline": label, "objective": objective}
-        return _open(DesignResults, _study(call, CompareDesigns, params, locals()), call)
+    if incidents is not None:
+        raise ScenarioError("compare no longer takes incidents: use feitian_sim.assess")
+    call = Call(scenario, overrides)
+    vary = _add_variants(call, variants, vary)
+    _replace_section(call, "conditions", conditions)
     params = {
-        "baseline": label,
+        "baseline": None if baseline is None else str(baseline),
         "objective": objective,
         "precision": precision,
         "of": of,
@@ -334,25 +333,48 @@ def sensitivity(
 
 
 @exclusive()
-def place(
+def assess(
     scenario: ScenarioLike,
     vary: Vary | None = None,
     *,
+    variants: Mapping[str, Mapping[str, Any]] | None = None,
+    incidents: str | Sequence[str] = ALL_LEVELS,
+    quick: bool = False,
     overrides: Overrides = None,
     seed: Integer | None = None,
+    runs: Integer | None = None,
     jobs: Integer = 1,
     engine: str = "local",
     output: PathLike = "results",
     data: PathLike | None = None,
     figures: bool = False,
     fresh: bool = False,
-) -> PlacementResults:
-    """Place the dataset under each variant and compare what the layouts survive and hold, as ``feitian place`` does.
+    baseline: str | None = None,
+    objective: str | None = None,
+) -> DesignResults:
+    """Assess a scenario, or each of its variants, as a storage design, as ``feitian assess`` does.
 
-    Raises ScenarioError for mistakes in any variant, without a dataset, and if every variant fails.
+    Today's design is the first variant, or the one whose label is ``baseline``. ``variants`` maps names to fragments of a
+    scenario, and replaces its section of that name. A design is chosen only by the expectations, or by the row
+    ``objective``. ``runs`` is the number of layouts.
+
+    ``incidents`` has any of ``all``, ``disk``, ``machine``, ``rack``, ``power_domain``, ``zone`` and ``growth``, or a
+    named loss such as ``machine=ada``. ``all`` loses a unit of every level. ``quick`` leaves out the probabilities of
+    data loss and the rows on clients.
+
+    Raises ScenarioError for mistakes in the scenario, without a dataset, and if no design can be assessed.
     """
+    if not isinstance(incidents, Iterable) or not (listed := parse_incidents(incidents)):
+        raise ScenarioError(f"incidents: a name or a list such as ['disk', 'rack'] is needed; found {incidents!r}")
     call = Call(scenario, overrides)
-    return _open(PlacementResults, _study(call, Place, {}, locals()), call)
+    vary = _add_variants(call, variants, vary)
+    params = {
+        "incidents": listed,
+        "quick": quick,
+        "baseline": None if baseline is None else str(baseline),
+        "objective": objective,
+    }
+    return _open(DesignResults, _study(call, Assess, params, locals()), call)
 
 
 @exclusive()

@@ -14,16 +14,13 @@ import pandas as pd
 from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.kinds import kind_of
-from feitian_sim.experiments.place.place import Place, get_survey
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import build_report
-from feitian_sim.report.design_table import tabulate_designs
 from feitian_sim.report.kinds.durability import tabulate_estimates
-from feitian_sim.report.kinds.place import tabulate_layouts
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.renderers.notebook import format_cell
 from feitian_sim.report.renderers.terminal import ESCAPES, format_screen
@@ -176,7 +173,7 @@ class ComparisonResults(_Plotted):
 
 
 class DesignResults(_Study):
-    """Results of ``compare`` with ``incidents``: storage designs side by side, today's first."""
+    """Results of ``assess``: storage designs side by side, today's first."""
 
     def __init__(self, directory: str | Path) -> None:
         super().__init__(directory, "assessment.json", "assessment.csv")
@@ -198,6 +195,12 @@ class DesignResults(_Study):
     def summary(self) -> pd.DataFrame:
         """Tidy table: design, axes, metric, value, low, high, unit, at_least, the outcome of a failed repair, reason."""
         return pd.read_csv(StringIO(self._files.text("assessment.csv")))
+
+    @property
+    def layouts(self) -> pd.DataFrame:
+        """The measures of each design's first layout, a row per design: ``copysets``, ``disks.maximum`` and others."""
+        surveys = {column.label: asdict(column.survey) for column in self.designs.columns if column.survey}
+        return pd.json_normalize(list(surveys.values())).set_axis(pd.Index(list(surveys), name="design"))
 
     @property
     def recommended(self) -> list[str]:
@@ -291,57 +294,6 @@ class SensitivityResults(_Study):
         from feitian_sim.report.plots import Plotter
 
         return Plotter({"tornado": tornado.draw}, self._findings, None)
-
-
-class PlacementResults(_Study):
-    """Results of ``place``: the layout of the dataset under each variant."""
-
-    def __init__(self, directory: str | Path) -> None:
-        super().__init__(directory, Place.document_file)
-        self._designs = read_table(self._files.json(Place.document_file))
-        columns = self._designs.columns
-        #: The measures of each variant's layout, by label.
-        self.surveys = {column.name: survey for column in columns if (survey := get_survey(column))}
-        #: The reason for each variant that could not place the dataset, by label.
-        self.failed = {column.name: column.rejection_reason for column in columns if column.rejection_reason}
-
-    @property
-    def table(self) -> pd.DataFrame:
-        """The rows that ``feitian place --all`` prints, as text: a row per measure and a column per variant."""
-        tables = (tabulate_designs(self._designs), *tabulate_layouts(self._designs))
-        rows = [row.cells for table in tables for row in table.rows]
-        names = (column.name for column in self._designs.columns)
-        return pd.DataFrame(rows, columns=["", *names]).set_index("").fillna("")
-
-    @property
-    def summary(self) -> pd.DataFrame:
-        """The measures as numbers, a row per variant: ``design.usable_bytes``, ``copysets`` and others."""
-        records = [
-            {name: cell.value for name, cell in column.cells.items()} | asdict(self.surveys[column.name])
-            for column in self._designs.columns
-            if column.name in self.surveys
-        ]
-        table = pd.json_normalize(records).drop(columns="bursts")
-        return table.set_axis(pd.Index(list(self.surveys), name="variant"))
-
-    @property
-    def levels(self) -> pd.DataFrame:
-        """What the layouts survive, a row per variant and level: ``tolerated``, ``tolerated_available`` and others."""
-        records = [
-            {"variant": column.name, **asdict(survival)}
-            for column in self._designs.columns
-            for assessment in column.assessments
-            if isinstance(assessment.survival, tuple)
-            for survival in assessment.survival
-        ]
-        return pd.DataFrame(records).set_index(["variant", "level"])
-
-    @property
-    def bursts(self) -> pd.DataFrame:
-        """The risk when servers fail at once, a row per variant and number of ``failures``."""
-        return pd.DataFrame(
-            [{"variant": label, **asdict(risk)} for label, survey in self.surveys.items() for risk in survey.bursts]
-        )
 
 
 class CheckResults(Displayed):

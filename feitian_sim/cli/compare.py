@@ -15,18 +15,21 @@ from feitian_sim.cli.study import start
 from feitian_sim.cli.untrusted_input import print_message, reading_results
 
 
-@click.command("compare", short_help="Compare variants of a scenario under the same random draws.")
-@click.argument("paths", nargs=-1, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
+class _CompareCommand(click.Command):
+    """Names the replacement of the removed option ``--incidents``."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        try:
+            return super().parse_args(ctx, args)
+        except click.NoSuchOption as error:
+            if error.option_name == "--incidents":
+                raise click.UsageError("`feitian compare` has no option --incidents: use `feitian assess FILE`") from None
+            raise
+
+
+@click.command("compare", cls=_CompareCommand, short_help="Compare variants of a scenario under the same random draws.")
+@click.argument("paths", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
 @options.vary
-@click.option(
-    "--incidents",
-    multiple=True,
-    is_flag=False,
-    flag_value="all",
-    metavar="[LIST]",
-    help="Assess each variant as a storage design. LIST: any of all,disk,machine,rack,power_domain,zone,growth, or a "
-    "named loss: machine=NAME. Default: all, the loss of a unit of every level. Repeatable.",
-)
 @click.option("--baseline", metavar="VARIANT", help="Variant that the others are compared with. Default: the first.")
 @click.option("--objective", metavar="METRIC", help="Choose the variant that is best in this metric.")
 @click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this metric. Repeatable.")
@@ -49,24 +52,10 @@ def compare_command(
     and a table. Each cell has the mean over runs, 5 by default. ~ marks a difference from the baseline that is within
     chance. --all adds intervals and differences. `feitian explain METRIC` explains a number.
 
-    With --incidents, it prints one table of designs: what each survives, its usable capacity and cost, its chances of
-    loss, and its repairs. The first variant is today's design. Each has one layout; --runs adds intervals.
+    For the capacity, cost and risks of storage designs, use `feitian assess`.
     """
     from feitian_sim.experiments.compare.compare import Compare, check_metrics
 
-    paths, incidents = _separate_paths(paths, given["incidents"])
-    if incidents and len(paths) == 1 and not paths[0].is_dir():
-        from feitian_sim.experiments.compare.designs import CompareDesigns
-        from feitian_sim.experiments.studies.incidents import parse_incidents
-
-        options.reject_unused("with --incidents: use --runs", "precision", "of", "max_runs")
-        designs = CompareDesigns(
-            incidents=parse_incidents(",".join(incidents)),
-            baseline=baseline,
-            objective=objective,
-            metrics=given["metrics"],
-        )
-        return start(designs, paths[0], given)
     check_metrics(given["metrics"])
     if precision is None:
         options.reject_unused("without --precision", "of", "max_runs")
@@ -87,16 +76,6 @@ def compare_command(
         max_runs=max_runs,
     )
     return start(kind, paths[0], given)
-
-
-def _separate_paths(paths: tuple[Path, ...], incidents: tuple[str, ...]) -> tuple[tuple[Path, ...], tuple[str, ...]]:
-    """Return the paths and the incidents. In ``compare --incidents FILE``, the parser takes the file for the list."""
-    if paths:
-        return paths, incidents
-    files = [text for text in incidents if text.endswith((".yaml", ".yml")) or Path(text).is_file()]
-    if not files:
-        raise click.UsageError("Missing argument 'FILE | DIR DIR...'.")
-    return tuple(map(Path, files)), tuple("all" if text in files else text for text in incidents)
 
 
 def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, given: dict[str, Any]) -> None:

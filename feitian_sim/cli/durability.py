@@ -25,7 +25,7 @@ def durability_command(
 ) -> ExitCode:
     """Simulate years of faults on the dataset of FILE, with the same failures for every variant.
 
-    Survival and the chances of a loss are those of `compare --incidents`.
+    Survival and the chances of a loss are those of `feitian assess`.
     The nines are estimated by plain simulation, by counting and by failure biasing. A result is rejected if its effective
     sample size is below 100, or if the methods disagree. Confidence intervals are 95 %. The exit code is 1 when no
     variant reaches the target, 2 when no variant has an accepted estimate, and 4 when only some have one.

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
 
 #: A first question about an imported storage cluster: what if its disks were larger?
-_WHAT_IF = "--incidents --vary cluster.machine.disk.capacity=today,24TB"
+_WHAT_IF = "--vary cluster.machine.disk.capacity=today,24TB"
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
@@ -62,7 +62,7 @@ def ceph_command(
         raise click.BadParameter(str(error), param_hint="--data") from None
     if data_bytes == 0:
         raise click.BadParameter("expected a size above 0, such as 100TB", param_hint="--data")
-    _write(import_ceph(files, pool, device_class, data_bytes), output, force, "compare", _WHAT_IF)
+    _write(import_ceph(files, pool, device_class, data_bytes), output, force, "assess", _WHAT_IF)
 
 
 @import_command.command("hdfs")
@@ -75,7 +75,7 @@ def hdfs_command(files: tuple[Path, ...], disks: int | None, output: Path, force
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
     from feitian_sim.experiments.importers.hdfs import import_hdfs
 
-    _write(import_hdfs(files, disks), output, force, "compare", _WHAT_IF)
+    _write(import_hdfs(files, disks), output, force, "assess", _WHAT_IF)
 
 
 @import_command.command("kubernetes")

@@ -34,7 +34,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
         "dayu": ("feitian_sim.cli.dayu", "Plan and execute rollouts of new versions, also step by step."),
     },
     "Plan capacity": {
-        "place": ("feitian_sim.cli.place", "Compare what layouts survive and how much they hold."),
+        "assess": ("feitian_sim.cli.assess", "Assess storage designs: survival, capacity, cost, risk and repair."),
         "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability and repair traffic."),
     },
     "Inspect results": {
@@ -62,6 +62,7 @@ COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.it
 _REPLACED = {
     "plan": "feitian assess FILE --objective design.usd_per_year",
     "plan --find": "feitian sweep FILE --set KEY=VALUE,VALUE,...",
+    "place": "feitian assess FILE --quick",
     "plot": "feitian report --figures-only DIR",
     "version": "feitian --version",
 }
@@ -69,7 +70,7 @@ _REPLACED = {
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
     **dict.fromkeys(
-        ("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "check", "validate"),
+        ("run", "estimate", "compare", "sweep", "sensitivity", "assess", "durability", "check", "validate"),
         Trust.NAMED,
     ),
     **dict.fromkeys(("lint", "show"), Trust.READ),

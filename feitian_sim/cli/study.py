@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from feitian_sim.kernel.diagnostic import Diagnostic
 
 #: Without a terminal, the seconds between two lines of progress, for the kinds that differ from a run.
-_LINE_EVERY_S = {"sweep": 0.0, "compare": 0.0, "durability": 2.0, "assessment": 2.0}
+_LINE_EVERY_S = {"sweep": 0.0, "compare": 0.0, "durability": 2.0, "assess": 2.0}
 #: The most points that ``--dry-run`` gives a pilot run.
 _PILOT_POINTS = 8
 

@@ -20,10 +20,9 @@ from feitian_sim.trust import replaying
 #: Where each kind is defined. The report of one study does not import the others.
 KINDS = {
     "durability": "feitian_sim.experiments.durability.study:Durability",
-    "place": "feitian_sim.experiments.place.place:Place",
     "sensitivity": "feitian_sim.experiments.sensitivity.study:Sensitivity",
     "compare": "feitian_sim.experiments.compare.compare:Compare",
-    "assessment": "feitian_sim.experiments.compare.designs:CompareDesigns",
+    "assess": "feitian_sim.experiments.assessment.study:Assess",
     "sweep": "feitian_sim.experiments.sweep.sweep:Sweep",
     "run": "feitian_sim.experiments.studies.run:Run",
 }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from feitian_sim.experiments.place.today import assess_file
+from feitian_sim.experiments.assessment.today import assess_file
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.design_table import describe_designs
 from feitian_sim.report.model import Report

@@ -1,6 +1,6 @@
 """The rows of the table of storage designs, by the names that ``expect:``, ``--objective`` and ``feitian explain`` take.
 
-``feitian compare --incidents`` computes them; no single run does.
+``feitian assess`` computes them; no single run does.
 """
 
 from __future__ import annotations

@@ -97,7 +97,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         return options
     if name in DESIGN_ROWS:
         row = DESIGN_ROWS[name]
-        kind = f"a row of `feitian compare --incidents`; {row.better} is better"
+        kind = f"a row of `feitian assess`; {row.better} is better"
         return (Explanation(name, kind, row.unit, "", "", row.definition),)
     found: list[Explanation] = []
     rejection: ScenarioError | None = None

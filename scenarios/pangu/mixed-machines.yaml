@@ -5,7 +5,7 @@ description: >-
   Half of the racks have new machines with three times the disk space. A placement that gives every machine as many
   chunks fills the old ones three times as far: they are full when the new ones are a third full. Compare the share of
   its own capacity that each kind uses: `feitian compare scenarios/pangu/mixed-machines.yaml --metric
-  hardware.disk_use_ratio[old].mean --metric hardware.disk_use_ratio[new].mean`. `feitian place` gives the capacity.
+  hardware.disk_use_ratio[old].mean --metric hardware.disk_use_ratio[new].mean`. `feitian assess` gives the capacity.
 seed: 1
 runs: 2
 duration: 4m

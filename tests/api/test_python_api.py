@@ -157,13 +157,13 @@ def test_objects_are_copied_and_errors_name_their_line() -> None:
 
 
 @pytest.mark.slow
-def test_place_answers_as_the_command_does(capsys: pytest.CaptureFixture[str]) -> None:
+def test_assess_answers_as_the_command_does(capsys: pytest.CaptureFixture[str]) -> None:
     Path("cell.yaml").write_text(json.dumps(CELL))
-    found = feitian_sim.place(CELL, {"pangu.placement": pd.Series(["random", "rack-spread"])})
-    assert invoke(["place", "cell.yaml", "--vary", "pangu.placement=random,rack-spread"]) == 0
+    found = feitian_sim.assess(CELL, {"pangu.placement": pd.Series(["random", "rack-spread"])}, quick=True)
+    assert invoke(["assess", "cell.yaml", "--quick", "--vary", "pangu.placement=random,rack-spread"]) == 0
     assert " ".join(capsys.readouterr().out.split()).startswith(" ".join(found.answer.split()))
-    assert found.summary.loc["rack-spread", "rack_apart_ratio"] == 1
-    assert set(found.bursts["variant"]) == {"random", "rack-spread"}
+    assert found.layouts.loc["rack-spread", "rack_apart_ratio"] == 1
+    assert {design for design, bursts in found.layouts["bursts"].items() if bursts} == {"random", "rack-spread"}
 
 
 @pytest.mark.slow

@@ -57,7 +57,7 @@ def read_errors(capsys: pytest.CaptureFixture[str]) -> str:
     return " ".join(capsys.readouterr().err.split())
 
 
-@pytest.mark.parametrize("command", ["compare", "sweep", "estimate", "place --set condition=slow"])
+@pytest.mark.parametrize("command", ["compare", "sweep", "estimate", "assess --set condition=slow"])
 def test_a_condition_that_sets_the_varied_key_is_an_error(command, case, capsys):
     assert invoke([*command.split(), case]) == ExitCode.REJECTED
     assert "the condition 'slow' sets pangu.repair.rate, and the variant 'a' sets" in read_errors(capsys)
@@ -83,7 +83,7 @@ def test_parents_and_children_overlap_but_siblings_do_not(condition, key, value)
         check_overlaps(scenario, {key: [value], "condition": ["c"]})
 
 
-@pytest.mark.parametrize("command", ["compare --incidents --vary pangu.replicas=2,3", "place", "durability"])
+@pytest.mark.parametrize("command", ["assess --vary pangu.replicas=2,3", "assess --quick", "durability"])
 @pytest.mark.parametrize(
     ("line", "message"),
     [
@@ -101,30 +101,38 @@ def test_a_study_that_derives_its_scenarios_locates_a_wrong_metric(command, line
 
 
 def test_incidents_must_not_replace_the_varied_key(case, capsys):
-    assert invoke(["compare", case, "--incidents=disk", "--vary=duration=1h,2h"]) == ExitCode.REJECTED
+    assert invoke(["assess", case, "--incidents=disk", "--vary=duration=1h,2h"]) == ExitCode.REJECTED
     assert "sets duration, which is the same for all designs" in read_errors(capsys)
 
 
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        ("--incidents --precision 5%", "--precision has no effect with --incidents"),
-        ("--incidents --vary condition=slow,normal", "select it with --set condition=NAME"),
-        ("--incidents --vary pangu.survey.fill_limit=70%,80%", "the same for all designs"),
-        ("--objective design.usable_bytes", "add --incidents"),
+        ("--vary condition=slow,normal", "select it with --set condition=NAME"),
+        ("--vary pangu.survey.fill_limit=70%,80%", "the same for all designs"),
+        ("--quick --objective design.yearly_loss_ratio", "design.yearly_loss_ratio is not measured with --quick"),
+        ("--quick --metric pangu.repaired_bytes", "pangu.repaired_bytes is not measured with --quick"),
     ],
 )
-def test_an_option_of_the_other_kind_of_comparison_is_an_error(case, capsys, options, message):
-    assert invoke(["compare", case, *options.split()]) != ExitCode.DONE
+def test_an_option_that_an_assessment_cannot_follow_is_an_error(case, capsys, options, message):
+    assert invoke(["assess", case, *options.split()]) == ExitCode.REJECTED
     assert message in read_errors(capsys)
 
 
-@pytest.mark.parametrize("arguments", ["FILE --incidents", "--incidents FILE", "FILE --incidents -j 1"])
-def test_incidents_need_no_list_and_do_not_take_the_file(case, monkeypatch, arguments):
-    started = []
-    monkeypatch.setattr("feitian_sim.cli.compare.start", lambda kind, file, _: started.append((kind.incidents, file)))
-    invoke(["compare", *(case if word == "FILE" else word for word in arguments.split())])
-    assert started == [(("all",), Path(case))]
+@pytest.mark.parametrize(
+    "command",
+    [
+        "place FILE",
+        "compare FILE --incidents",
+        "compare --incidents FILE",
+        "compare FILE --incidents=disk --runs 2",
+        "compare FILE --objective design.usable_bytes",
+        "compare FILE --metric design.usable_bytes",
+    ],
+)
+def test_a_command_that_assess_has_replaced_names_it(case, capsys, command):
+    assert invoke(command.replace("FILE", case).split()) == ExitCode.REJECTED
+    assert "use `feitian assess" in capsys.readouterr().err.splitlines()[-1]
 
 
 @pytest.mark.slow
@@ -151,9 +159,9 @@ def test_repeated_lists_add_up(case, monkeypatch):
     from feitian_sim.cli.study import request_of
 
     requests = []
-    monkeypatch.setattr("feitian_sim.cli.compare.start", lambda *given: requests.append(request_of(*given)))
+    monkeypatch.setattr("feitian_sim.cli.assess.start", lambda *given: requests.append(request_of(*given)))
     repeated = "--incidents disk --incidents rack,growth --data x --data y --vary a=1 --vary a=2,3 --set b=1,2 --set b=3"
-    invoke(["compare", case, *repeated.split(), "--vary", "c=1", "--set", "d=1"])
+    invoke(["assess", case, *repeated.split(), "--vary", "c=1", "--set", "d=1"])
     (request,) = requests
     assert request.params.incidents == ("disk", "rack", "growth")
     assert request.data == (Path("x"), Path("y"))

@@ -329,11 +329,12 @@ def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue,
 
 
 @pytest.mark.slow
-def test_place_warns_of_an_axis_that_cannot_change_a_layout(file, capsys, tmp_path):
+def test_assess_warns_of_an_axis_that_cannot_change_a_layout(file, capsys, tmp_path):
     assert (
         invoke(
             [
-                "place",
+                "assess",
+                "--quick",
                 file,
                 "-o",
                 str(tmp_path),
@@ -343,7 +344,7 @@ def test_place_warns_of_an_axis_that_cannot_change_a_layout(file, capsys, tmp_pa
         )
         == 0
     )
-    assert "pangu.lease has no effect in `feitian place`" in "".join(capsys.readouterr())
+    assert "pangu.lease has no effect in `feitian assess`" in "".join(capsys.readouterr())
 
 
 def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys):

@@ -30,7 +30,7 @@ def test_no_message_puts_a_fixed_plural_of_hardware_after_a_count():
 def test_nothing_moves_off_a_server_that_every_chunk_needs(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     path = tmp_path / "a.yaml"
     path.write_text(BASE, encoding="utf-8")
-    assert invoke(["place", str(path), "--vary=pangu.replicas=3,4", "--all", "-o", str(tmp_path)]) == 0
+    assert invoke(["assess", str(path), "--quick", "--vary=pangu.replicas=3,4", "--all", "-o", str(tmp_path)]) == 0
     screen = " ".join(capsys.readouterr().out.split())
     assert re.search(r"1 server leaves, % [\d.]+ no legal place", screen), screen
     assert not re.search(r"\b1 (servers|racks)", screen)

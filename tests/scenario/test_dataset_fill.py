@@ -103,11 +103,11 @@ def test_a_mistake_gets_one_error(file: Path, settings: list[str], message: str)
     assert len(raised.value.problems) == 1
 
 
-@pytest.mark.parametrize("study", ["place", "compare"])
+@pytest.mark.parametrize(("study", "options"), [("assess", {"quick": True}), ("compare", {})])
 @pytest.mark.slow
-def test_a_study_of_redundancies_names_the_amounts_of_data(file: Path, study: str) -> None:
+def test_a_study_of_redundancies_names_the_amounts_of_data(file: Path, study: str, options: dict[str, bool]) -> None:
     with pytest.warns(feitian_sim.ScenarioWarning, match="different amounts of data.*112 ?GB.*224 ?GB"):
-        getattr(feitian_sim, study)(file, vary={"pangu.redundancy": ["replicas-3", "rs-4-2"]})
+        getattr(feitian_sim, study)(file, vary={"pangu.redundancy": ["replicas-3", "rs-4-2"]}, **options)
 
 
 def test_linked_points_are_drawn_as_one_line(file: Path) -> None:

@@ -52,7 +52,7 @@ FLOWS = "id,start_s,src,dst,bytes\n0,0,0,1,1000000\n"
 
 # Every command is in exactly one of these tables. A word in braces is a folder of the fixture `hostile`.
 SIMULATES = {
-    *("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "check", "validate"),
+    *("run", "estimate", "compare", "sweep", "sensitivity", "assess", "durability", "check", "validate"),
     *("dayu apply", "dayu rollback", "dayu serve"),
 }
 READS_SCENARIO = {"lint", "show", "dayu plan", "dayu status"}

@@ -19,6 +19,6 @@ def study(kind: str, scenario: Path, **options: Any) -> StudyResult[Any]:
     return run_study(StudyRequest(params=import_kind(kind)(**params), scenario=scenario, **request), Execution(**options))
 
 
-run, sweep, compare, place, durability = (
-    partial(study, kind) for kind in ("run", "sweep", "compare", "place", "durability")
+run, sweep, compare, assess, durability = (
+    partial(study, kind) for kind in ("run", "sweep", "compare", "assess", "durability")
 )

@@ -60,10 +60,10 @@ def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
     scenario = loaded.scenario
     kind = "run" if not scenario.has_axes else "compare" if scenario.runs > 1 else "sweep"
     if any(line.is_of_design for line in loaded.requirements):
-        kind = "assessment"
+        kind = "assess"
     result = study(kind, path, output=output)
     directory, warnings = result.directory, result.warnings
-    if kind == "assessment":
+    if kind == "assess":
         is_met = any(column.assessments and not column.missed for column in result.details.columns)
         problems = [] if is_met else ["no design meets the requirements"]
     elif kind == "run":

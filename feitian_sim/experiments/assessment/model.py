@@ -11,7 +11,8 @@ from enum import StrEnum
 
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.pangu.survey.levels import Survival as Survival
-from feitian_sim.pangu.survey.survey import Survey
+from feitian_sim.pangu.survey.measures import Movement as Movement
+from feitian_sim.pangu.survey.survey import Survey as Survey
 
 
 class Section(StrEnum):
@@ -192,5 +193,5 @@ class Assessment:
     outage: Risk | Missing = NOT_REQUESTED
     clients: Clients | Missing = NOT_REQUESTED
     growth: Growth | Missing = NOT_REQUESTED
-    #: Balance, copysets and movement, which only ``feitian place`` shows.
+    #: Balance, copysets and movement, which ``feitian assess --all`` shows.
     layout: Survey | Missing = NOT_REQUESTED

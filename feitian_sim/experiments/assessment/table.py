@@ -12,6 +12,7 @@ import numpy as np
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, RepairOutcome
+from feitian_sim.pangu.survey.survey import Survey
 
 _T = TypeVar("_T")
 
@@ -57,6 +58,11 @@ class Column:
     cells: dict[str, Cell]
     #: The lines of ``expect:`` that it does not meet, each with its value.
     missed: tuple[str, ...] = ()
+
+    @property
+    def survey(self) -> Survey | None:
+        """The measures of the design's first layout; None if the design was rejected, or they were not requested."""
+        return next((each.layout for each in self.assessments if isinstance(each.layout, Survey)), None)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -76,7 +76,8 @@ def assess_designs(
 
     See :func:`.assess.assess` for ``sections``, ``incidents`` and ``metrics``. ``today`` is the first point by default.
     If it is rejected, the next design decides the assumptions. Raises ScenarioError if every design is rejected.
-    ``yearly_risks`` are those that the caller has estimated; they are not estimated again.
+    ``yearly_risks`` are those that the caller has estimated; they are not estimated again. ``Section.LAYOUT`` is
+    measured only for the first layout.
     """
     points = _list_points(study, today)
     reasons = dict(study.rejected)
@@ -101,7 +102,7 @@ def assess_designs(
                 request = _Request(
                     run=run,
                     assumptions=assumptions,
-                    sections=tuple(sections),
+                    sections=tuple(section for section in sections if run == 0 or section is not Section.LAYOUT),
                     incidents=tuple(incidents),
                     metrics=tuple(metrics),
                     is_today=point == first,

@@ -21,7 +21,6 @@ from feitian_sim.experiments.compare.document import build_document, write_csv
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
 from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements, measure_runs
-from feitian_sim.experiments.compare.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.reader import Results
@@ -30,6 +29,7 @@ from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study, format_value
+from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.diagnostic import create_warning
@@ -76,7 +76,7 @@ class Compare(Sweep):
         if len(study.points) < 2:
             raise ScenarioError(
                 f"{study.base.path}: a comparison needs at least two variants: give them, as in --vary key=a,b, or "
-                "assess one storage design with --incidents"
+                "assess one storage design with `feitian assess`"
             )
         _find_baseline(study, self.baseline)
         return study
@@ -139,7 +139,8 @@ def check_metrics(names: Sequence[str]) -> None:
     try:
         for name in names:
             if name.startswith(design_rows.PREFIX):
-                raise ValueError(f"{design_rows.find_row(name).name} is a row of the table of designs: add --incidents")
+                row = design_rows.find_row(name)
+                raise ValueError(f"{row.name} is a row of the table of designs: use `feitian assess`")
             library().split(name)
     except ValueError as error:
         raise ScenarioError(str(error)) from None

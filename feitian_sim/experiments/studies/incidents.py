@@ -1,4 +1,4 @@
-"""The standard incidents of comparisons: what they hit, and how long their runs last.
+"""The standard incidents of an assessment: what they hit, and how long their runs last.
 
 A run without requests, the probe, finds how long the repair or the rebalancing takes. The runs under load are longer,
 so that their samples and their requests are spent on the incident. If that is too short, their length is doubled.

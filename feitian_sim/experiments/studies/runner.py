@@ -68,7 +68,7 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
     study = request.params.prepare(request)
     if request.provenance is None:
         has_own_axes = bool(request.axes or request.listed_points)
-        unused = warn_of_unused_axes(study.base.scenario, study.command, study.axes, has_own_axes=has_own_axes)
+        unused = warn_of_unused_axes(study.base.scenario, study.kind, study.axes, has_own_axes=has_own_axes)
         fixed = () if has_own_axes else warn_of_fixed_axes(study.base.scenario, study.base.overrides, study.axes)
         replaced = warn_of_replaced_overrides(study.base.scenario, request.overrides, study.axes)
         study = replace(study, diagnostics=(*study.diagnostics, *unused, *fixed, *replaced))

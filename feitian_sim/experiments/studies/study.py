@@ -140,11 +140,6 @@ class Study:
         return tuple({part.reference: part for variant in variants for part in variant.policies}.values())
 
     @property
-    def command(self) -> str:
-        """The words after ``feitian`` that start a study of this kind."""
-        return {"assessment": "compare --incidents"}.get(self.kind, self.kind)
-
-    @property
     def run_count(self) -> int:
         """Number of runs per point."""
         return self.base.scenario.runs
@@ -205,11 +200,11 @@ class Study:
         return tuple(
             create_warning(
                 "not-evaluated",
-                f"`feitian {self.command}` does not evaluate {line.text}: use `feitian assess FILE`",
+                f"`feitian {self.kind}` does not evaluate {line.text}: use `feitian assess FILE`",
                 subject=line.metric,
             )
             for line in self.base.requirements
-            if line.is_of_design and self.kind != "assessment"
+            if line.is_of_design and self.kind != "assess"
         )
 
     def with_warnings(self, *more: Diagnostic) -> Study:
@@ -220,11 +215,11 @@ class Study:
         unshown = (
             create_warning(
                 "not-evaluated",
-                f"`feitian {self.command}` does not show {name}: use `feitian assess FILE`",
+                f"`feitian {self.kind}` does not show {name}: use `feitian assess FILE`",
                 subject=f"show {name}",
             )
             for name in scenario.show
-            if name not in scenario.shown_metrics and self.kind != "assessment"
+            if name not in scenario.shown_metrics and self.kind != "assess"
         )
         return replace(
             self, diagnostics=tuple(dict.fromkeys((*own, *unevaluated, *unshown, *self.warn_of_unequal_data(), *more)))

@@ -1,7 +1,7 @@
 """Computes all measures of one layout (a survey), and converts them to facts.
 
 A run whose scenario has ``pangu.survey`` surveys its dataset's layout before the first event and publishes the results;
-``feitian place`` does so without a simulation. A survey does not affect the simulation.
+``feitian assess`` does so without a simulation. A survey does not affect the simulation.
 
 Weighted rows are extrapolated to the whole dataset: see :mod:`.unseen` and :mod:`.cuts`.
 """
@@ -69,7 +69,7 @@ class Survey:
     rack_apart_ratio: float
     spare_racks: int
     grown: Movement
-    #: From :func:`measure_removal`. Only ``feitian place`` shows it.
+    #: From :func:`measure_removal`. Only ``feitian assess --all`` shows it.
     shrunk: Movement | None = None
 
     def burst_of(self, failures: int) -> BurstRisk | None:

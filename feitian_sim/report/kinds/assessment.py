@@ -1,4 +1,4 @@
-"""The report of ``feitian compare --incidents``: lost data first, then the user's choice, then the table of designs."""
+"""The report of ``feitian assess``: lost data first, then the user's choice, then the table of designs."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.design_rows import list_rows
 from feitian_sim.report.design_table import describe_dangers, describe_designs
+from feitian_sim.report.layout_table import tabulate_layouts
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.run_data import read_document
 
@@ -34,6 +35,7 @@ def describe_assessment(table: DesignTable) -> Report:
         sections=[
             Text(sentences=[*describe_dangers(table), *table.answer], priority=Priority.ANSWER),
             *sorted([_tabulate_definitions(table), *describe_designs(table)], key=lambda section: section.priority),
+            *tabulate_layouts(table),
         ],
         draw=partial(_draw_figures, table),
     )

@@ -79,7 +79,7 @@ def warn_of_slow_placement(scenario: Scenario, parts: Iterable[OwnPart]) -> Iter
     weight = choose_weight(pangu, scenario.cluster, list_absent(scenario)) if scenario.is_batched else 1
     pieces = math.ceil(all_pieces / weight)
     if is_slow and max(all_pieces, pieces * scenario.runs) * piece_s >= _SLOW_S:
-        whole = f" ({_format_time(all_pieces * piece_s)} in `feitian place`)" if pieces < all_pieces else ""
+        whole = f" ({_format_time(all_pieces * piece_s)} in `feitian assess`)" if pieces < all_pieces else ""
         message = (
             f"{part.reference} has no bulk method, so it is called for each of {pieces:,} replicas or pieces: expect "
             f"about {_format_time(pieces * piece_s)} before each run starts{whole}. Define {method}, or make "

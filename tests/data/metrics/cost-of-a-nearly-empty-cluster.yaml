@@ -1,4 +1,4 @@
-# Question: which placement gives the cheaper usable terabyte? Run: feitian place FILE
+# Question: which placement gives the cheaper usable terabyte? Run: feitian assess FILE --quick
 # Right answer: with full disks a server has 357,628 replicas. Under rack-spread the fullest of 100 has 2.5 standard
 # deviations more, 2.5 / sqrt(357,628) = 0.42 %, and pangu balances. So the prices are 0.4 % apart, whatever the size of
 # the dataset. The loss probabilities hold for a cluster that is 0.05 % full, and a warning says so.

@@ -37,16 +37,17 @@ def test_each_quantity_is_identical_in_all_commands(
         return json.loads(capsys.readouterr().out)
 
     tables = {
-        "compare": read_table(run("compare", "c.yaml", "--incidents")),
-        "place": read_table(run("place", "c.yaml")),
+        "assess": read_table(run("assess", "c.yaml")),
+        "quick": read_table(run("assess", "c.yaml", "--quick")),
         "durability": read_table(run("durability", "c.yaml")["designs"]),
     }
     cells = {command: dict(table.columns[0].cells) for command, table in tables.items()}
-    assert cells["place"].keys() >= SURVIVAL | ROOM
+    assert cells["quick"].keys() >= SURVIVAL | ROOM
+    assert not any("_loss_" in name or "_p99_" in name for name in cells["quick"])
     assert cells["durability"].keys() >= {"design.yearly_loss_ratio", "design.outage_loss_ratio"}
     for command, own in cells.items():
-        assert own == {name: cells["compare"][name] for name in own}, command
-    for row in list_rows(tables["place"]):
+        assert own == {name: cells["assess"][name] for name in own}, command
+    for row in list_rows(tables["quick"]):
         assert " ".join(" ".join(row.cells).split()) in imported
-    yearly_usd = cells["place"]["design.usd_per_tb_year"].value * cells["place"]["design.usable_bytes"].value / 1e12
+    yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.usable_bytes"].value / 1e12
     assert yearly_usd == pytest.approx(usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)

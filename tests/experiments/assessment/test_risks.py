@@ -211,7 +211,7 @@ def test_durability_has_the_rows_of_compare_and_prints_no_unreadable_time(tmp_pa
     assert column["cells"]["design.tolerated_racks_count"]["value"] == 1
     assert "unreadable" not in screen
     assert " 0 s" not in screen
-    _, folder = run_command(tmp_path, capsys, "compare", *options, "--incidents", "disk")
+    _, folder = run_command(tmp_path, capsys, "assess", *options, "--incidents", "disk")
     (compared,) = json.loads((folder / "assessment.json").read_text())["columns"]
     assert column["cells"] == {name: compared["cells"][name] for name in column["cells"]}
 

@@ -29,7 +29,7 @@ from tests.support.studies import compare, run
 CORES = {"cluster.machine.cores": ("1", "2", "4")}
 WAIT = "workloads.request_wait_s.mean"
 
-#: `place` fills the disks to find their capacity.
+#: `assess` fills the disks to find their capacity.
 FEW_ROWS = "--set=pangu.max_pieces=20000"
 CELL = """
 name: cell
@@ -197,7 +197,10 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
     names = "latency-cdf latency-tail latency pareto recovery-curves recovery throughput"
     assert figures == [f"{name}.svg" for name in names.split()]
-    assert invoke(["place", str(cell), "-o", str(cell.parent), "--set=pangu.max_pieces=5000", vary]) == ExitCode.DONE
+    assert (
+        invoke(["assess", "--quick", str(cell), "-o", str(cell.parent), "--set=pangu.max_pieces=5000", vary])
+        == ExitCode.DONE
+    )
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
     assert invoke(["resume", str(page.parent), "--trust", "-q", "--json", "--no-figures"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["baseline"] == "rack-spread"
@@ -250,7 +253,7 @@ def test_bad_questions_are_rejected(queue: Path, tmp_path: Path, capsys: pytest.
 
 
 @pytest.mark.slow
-def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, capsys: pytest.CaptureFixture[str]):
+def test_assess_continues_after_a_policy_that_fails_and_names_it(cell: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "full.py").write_text(
         "from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy\n\n\n"
         "class Full(PlacementPolicy):\n"
@@ -259,15 +262,27 @@ def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, caps
     )
     assert (
         invoke(
-            ["place", str(cell), "-o", str(cell.parent), "--set=pangu.placement=full.py:Full,random", FEW_ROWS, "--json"]
+            [
+                "assess",
+                "--quick",
+                str(cell),
+                "-o",
+                str(cell.parent),
+                "--set=pangu.placement=full.py:Full,random",
+                FEW_ROWS,
+                "--json",
+            ]
         )
-        == ExitCode.SOME_FAILED
+        == ExitCode.DONE
     )
     reported = capsys.readouterr()
     assert [column["name"] for column in json.loads(reported.out)["columns"] if column["cells"]] == ["random"]
-    assert "failed: full.py:Full: " in reported.err
+    assert "full.py:Full is rejected: " in reported.err
     assert "no room" in reported.err
-    assert invoke(["place", str(cell), "-o", str(cell.parent), "--set=pangu.placement=full.py:Full"]) == ExitCode.REJECTED
+    assert (
+        invoke(["assess", "--quick", str(cell), "-o", str(cell.parent), "--set=pangu.placement=full.py:Full"])
+        == ExitCode.REJECTED
+    )
     assert "the dataset cannot be placed" in capsys.readouterr().err
 
 
@@ -275,7 +290,9 @@ def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, caps
 def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.CaptureFixture[str]):
     cell.write_text(f"{CELL}sweep: {{pangu.placement: [rack-spread, copyset]}}\n", encoding="utf-8")
     assert (
-        invoke(["place", str(cell), "-o", str(cell.parent), "--set=pangu.placement=random", FEW_ROWS, "--json"])
+        invoke(
+            ["assess", "--quick", str(cell), "-o", str(cell.parent), "--set=pangu.placement=random", FEW_ROWS, "--json"]
+        )
         == ExitCode.DONE
     )
     assert [column["name"] for column in json.loads(capsys.readouterr().out)["columns"]] == ["random"]
@@ -290,7 +307,10 @@ def test_no_spare_rack_is_said_before_anything_is_run(cell: Path, tmp_path: Path
     arguments.append("--set=faults[0].target={_replace: true, rack: r0, mode: all}")
     assert invoke(["compare", *arguments]) == ExitCode.DONE
     assert capsys.readouterr().err.count("no spare failure domain") == 1
-    assert invoke(["place", str(cell), "-o", str(cell.parent), FEW_ROWS, vary, "--set=cluster.racks=3"]) == ExitCode.DONE
+    assert (
+        invoke(["assess", "--quick", str(cell), "-o", str(cell.parent), FEW_ROWS, vary, "--set=cluster.racks=3"])
+        == ExitCode.DONE
+    )
     assert capsys.readouterr().out.startswith("With rack-spread, after the loss of one rack, the repair ")
 
 

@@ -11,16 +11,15 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.study import start
 from feitian_sim.experiments.assessment import observed
+from feitian_sim.experiments.assessment import study as assessment_study
 from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 from feitian_sim.experiments.assessment.clients import measure_clients
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.growth import derive_growth, measure_growth
 from feitian_sim.experiments.assessment.model import Clients, RepairOutcome
 from feitian_sim.experiments.assessment.observed import list_run_settings, reload
-from feitian_sim.experiments.compare import designs
+from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
-from feitian_sim.experiments.compare.designs import CompareDesigns
-from feitian_sim.experiments.compare.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.experiments.runs import task
 from feitian_sim.experiments.studies import runner
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, parse_incidents
@@ -29,6 +28,7 @@ from feitian_sim.experiments.studies.request_budget import list_budget_settings
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.experiments.studies.study import Study, points_of
+from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build
@@ -44,7 +44,7 @@ SCENARIO = {
 def _create_request(folder: Path, incidents: str = "", **sections: Any) -> StudyRequest:
     path = folder / "tiny.yaml"
     path.write_text(json.dumps(SCENARIO | sections))
-    kind = CompareDesigns(incidents=parse_incidents(incidents)) if incidents else Compare()
+    kind = Assess(incidents=parse_incidents(incidents)) if incidents else Compare()
     return StudyRequest(params=kind, scenario=path, runs=1)
 
 
@@ -171,7 +171,7 @@ def test_runs_last_until_the_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 def test_python_names_each_refused_variant_if_none_is_left(tmp_path: Path) -> None:
     variants = {"seven": {"pangu.replicas": 7}, "eight": {"pangu.replicas": 8}}
     with pytest.raises(ScenarioError, match=r"(?s)no design can be assessed.*seven: .*eight: "):
-        feitian_sim.compare(SCENARIO, variants=variants, incidents=["disk"], output=tmp_path)
+        feitian_sim.assess(SCENARIO, variants=variants, incidents=["disk"], output=tmp_path)
 
 
 def test_a_mistake_in_a_condition_is_reported_at_its_line(tmp_path: Path) -> None:
@@ -289,8 +289,8 @@ def test_memory_is_checked_before_any_work(tmp_path: Path, monkeypatch: pytest.M
         if scenario.pangu.replicas == 3:
             raise ScenarioError("too large")
 
-    monkeypatch.setattr(designs, "check_memory", check_memory)
-    monkeypatch.setattr(designs, "assess_designs", lambda *_, **_options: pytest.fail("assessed"))
+    monkeypatch.setattr(assessment_study, "check_memory", check_memory)
+    monkeypatch.setattr(assessment_study, "assess_designs", lambda *_, **_options: pytest.fail("assessed"))
     with pytest.raises(ScenarioError, match=r"3: too large"):
         run_study(_create_request(tmp_path, "disk", sweep={"pangu.replicas": [2, 3]}), Execution(tmp_path))
 

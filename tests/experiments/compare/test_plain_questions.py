@@ -61,7 +61,7 @@ def _assess(path: Path, incidents: str, *settings: str) -> dict[str, Cell]:
 @pytest.mark.slow
 def test_one_design_gets_what_happens_and_no_verdict(tmp_path: Path) -> None:
     path = _write(tmp_path, show=["pangu.repaired_bytes"])
-    results = feitian_sim.compare(path, incidents="machine=b", output=tmp_path)
+    results = feitian_sim.assess(path, incidents="machine=b", output=tmp_path)
     values = results.table["listed"]
     # Zone x holds one copy of the data, on two equal machines.
     assert values["pangu.repaired_bytes"] == pytest.approx(3e9, rel=0.15)
@@ -105,7 +105,7 @@ def test_a_loss_hits_the_largest_zone_or_the_named_unit(tmp_path: Path) -> None:
 def test_an_incident_without_its_unit_is_an_error(tmp_path: Path, incidents: str, message: str) -> None:
     machines = MACHINES.replace(",zone", "").replace(",x", "").replace(",y", "").replace(",z", "")
     with pytest.raises(ScenarioError, match=message):
-        feitian_sim.compare(_write(tmp_path, machines), incidents=incidents, output=tmp_path)
+        feitian_sim.assess(_write(tmp_path, machines), incidents=incidents, output=tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -86,11 +86,11 @@ CASES = {
         ),
         "hardware.request",
     ),
-    "assessment": Case(
+    "assess": Case(
         CELL + f"show: [{USABLE}]\nfuxi: {{}}\n",
-        f"compare --vary pangu.replicas=1,2 --incidents disk --baseline 2 --objective {USABLE}",
-        lambda path, **more: feitian_sim.compare(
-            path, {"pangu.replicas": [1, 2]}, incidents="disk", baseline="2", objective=USABLE, **more
+        f"assess --vary pangu.replicas=1,2 --incidents disk --quick --baseline 2 --objective {USABLE}",
+        lambda path, **more: feitian_sim.assess(
+            path, {"pangu.replicas": [1, 2]}, incidents="disk", quick=True, baseline="2", objective=USABLE, **more
         ),
         "",
     ),
@@ -98,11 +98,6 @@ CASES = {
         QUEUE, f"sensitivity --metric {MEAN} --key {CORES} --runs 2 --max-runs 4",
         lambda path, **more: feitian_sim.sensitivity(path, metric=MEAN, keys=CORES, runs=2, max_runs=4, **more),
         "hardware.request",
-    ),
-    "place": Case(
-        CELL, "place --vary pangu.replicas=2,3 --vary duration=1h,2h",
-        lambda path, **more: feitian_sim.place(path, {"pangu.replicas": [2, 3], "duration": ["1h", "2h"]}, **more),
-        "",
     ),
     "durability": Case(
         CELL, "durability --vary pangu.replicas=2,3 --runs 2 --target 1",
@@ -301,7 +296,7 @@ def test_verify_recomputes_every_result(
 
 @pytest.mark.slow
 # The tasks of these are simulated runs and documents.
-@pytest.mark.parametrize("kind", ["run", "place"])
+@pytest.mark.parametrize("kind", ["run", "assess"])
 def test_other_code_keeps_the_earlier_results_beside_the_new_ones(
     kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -358,7 +353,7 @@ DECISIONS = {
     "run": "expectations",
     "sweep": "expectations",
     "compare": "recommended",
-    "assessment": "chosen",
+    "assess": "chosen",
     "sensitivity": "without_effect",
     "durability": "target",
 }
@@ -387,5 +382,5 @@ def test_no_decision_depends_on_a_message_or_a_label(
         read = vars(owner)[name].fget
         monkeypatch.setattr(owner, name, property(lambda self, read=read: _scramble(read(self))))
     # The user names a baseline by its label.
-    options = ["--baseline", _scramble("2")] if kind in ("compare", "assessment") else []
+    options = ["--baseline", _scramble("2")] if kind in ("compare", "assess") else []
     assert read_decisions(site.invoke(site.arguments("scrambled"), "-j", "1", *options)) == expected

@@ -117,18 +117,15 @@ def test_a_code_on_few_hosts(tmp_path: Path, capsys: pytest.CaptureFixture[str])
         "{name: few, duration: 1m, cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 6, disk: hdd-4tb}}, "
         "pangu: {redundancy: rs-4-2, dataset: {bytes: 100GB}}}"
     )
-    assert invoke(["place", str(file), "-o", str(file.parent), "--json"]) == 0
+    assert invoke(["assess", "--quick", str(file), "-o", str(file.parent), "--json"]) == 0
     (column,) = json.loads(capsys.readouterr().out)["columns"]
     assert column["cells"]["design.usable_bytes"]["value"] == pytest.approx(48e12 * 0.85 * 5 / 6, rel=0.005)
     disk, machine = column["assessments"][0]["survival"][:2]
     assert (machine["tolerated"], machine["tolerated_available"], machine["limited_by"]) == (1, 0, ["writes"])
     assert (disk["unit_count"], disk["tolerated"]) == (18, 2)
-    assert invoke(["place", str(file), "-o", str(file.parent)]) == 0
+    assert invoke(["assess", "--quick", str(file), "-o", str(file.parent)]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("Today, a lost disk destroys no data. Rebuilding it fills")
-    assert lines[1].startswith(
-        "Today, a lost machine destroys no data, but stops writes. The repair ends only by breaking"
-    )
+    assert re.match(r"After the loss of one machine.*, the repair ends only by breaking", lines[0])
     assert max(len(line) for line in lines if str(tmp_path) not in line) <= 100
 
 
@@ -174,7 +171,7 @@ def test_the_reserve_is_named_after_the_level_that_needs_it(tmp_path: Path, caps
     file.write_text(
         "{name: lone, duration: 1m, cluster: {machine_list: {file: hosts.csv}}, pangu: {dataset: {bytes: 9GB}}}"
     )
-    assert invoke(["place", str(file), "-o", str(file.parent)]) == 0
+    assert invoke(["assess", "--quick", str(file), "-o", str(file.parent)]) == 0
     out = capsys.readouterr().out
     assert re.search(r"usable, room to rebuild a disk, TB +2.55", out)
     assert "C/h4/d" in out

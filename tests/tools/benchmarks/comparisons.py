@@ -1,4 +1,4 @@
-"""Comparisons of policies on disks of 16 TB, with open reads: the whole table of ``--incidents``, with ``-j 1``.
+"""Comparisons of policies on disks of 16 TB, with open reads: the whole table of ``assess``, with ``-j 1``.
 
 Each case can be named: ``comparisons:200``, ``comparisons:own-policy``, ``comparisons:2000``, or one policy, as in
 ``comparisons:2000-crush``. Single policies and ``comparisons:5000`` run only if they are named.
@@ -106,8 +106,8 @@ def _measure(case: _Case) -> tuple[float, int]:
         rate=_READS_PER_MACHINE_S * case.racks * case.machines_per_rack,
     )
     option = "--vary" if len(case.policies) > 1 else "--set"
-    command = [sys.executable, "-c", _MAIN, "compare", "grid.yaml", option, f"pangu.placement={','.join(case.policies)}"]
-    command += ["--incidents", "-j", "1", "--no-figures", "-o", "results"]
+    command = [sys.executable, "-c", _MAIN, "assess", "grid.yaml", option, f"pangu.placement={','.join(case.policies)}"]
+    command += ["-j", "1", "--no-figures", "-o", "results"]
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "grid.yaml").write_text(scenario, encoding="utf-8")
         Path(folder, "emptiest.py").write_text(_EMPTIEST, encoding="utf-8")

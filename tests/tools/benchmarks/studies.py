@@ -1,4 +1,4 @@
-"""What a study costs beside its runs, what counting placements costs, and the whole of ``feitian place``."""
+"""What a study costs beside its runs, what counting placements costs, and the whole of ``feitian assess --quick``."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.experiments.assessment.layout import survey_layout
 from feitian_sim.experiments.assessment.survival import measure_survival
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.scenario.load import load_text
-from tests.support.studies import place, sweep
+from tests.support.studies import assess, sweep
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
 
 QUEUE = """
@@ -47,9 +47,11 @@ def lines() -> Iterator[Line]:
         _survey_s(SMALL)  # Loads compiled code.
         each = in_timeouts(lambda: _survey_s(LARGE)) / 6e7
         yield Line("placing and surveying, a chunk of 10^7 by each of six policies", each, "x", TIMEOUT, at_most=0.33)
-        _place_s(scenario, SMALL)  # Loads compiled code.
-        cost = in_timeouts(lambda: _place_s(scenario, LARGE))
-        yield Line("feitian place, 1,000 servers with their simulated losses", cost, "x", TIMEOUT, at_most=20_000_000)
+        _assess_s(scenario, SMALL)  # Loads compiled code.
+        cost = in_timeouts(lambda: _assess_s(scenario, LARGE))
+        yield Line(
+            "feitian assess --quick, 1,000 servers with their simulated losses", cost, "x", TIMEOUT, at_most=20_000_000
+        )
 
 
 def _survey_s(text: str) -> float:
@@ -61,10 +63,10 @@ def _survey_s(text: str) -> float:
     return process_time() - started
 
 
-def _place_s(scenario: Path, text: str) -> float:
+def _assess_s(scenario: Path, text: str) -> float:
     scenario.write_text(text, encoding="utf-8")
     # A new folder, in which nothing can be reused.
     with tempfile.TemporaryDirectory() as output:
         started = process_time()
-        place(scenario, output=Path(output))
+        assess(scenario, quick=True, output=Path(output))
         return process_time() - started

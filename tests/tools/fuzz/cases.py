@@ -151,7 +151,7 @@ def reachable() -> list[str]:
     """Everything that :meth:`Case.reached` should report in a long campaign."""
     sections = (*_SUBSYSTEMS, "kuafu", "check", "durability", "batched")
     return [
-        *(f"commands:{command}" for command in ("run", "compare", "place", "durability")),
+        *(f"commands:{command}" for command in ("run", "compare", "assess", "durability")),
         *(f"sections:{section}" for section in sections),
         *(f"layouts:{key}" for key in _LAYOUTS),
         *(f"{section}:{kind}" for section in ("load", "faults", "operations") for kind in kinds(section)),
@@ -179,17 +179,17 @@ def case_of(campaign_seed: int, number: int, *, quick: bool = False) -> Case:
 def cases(draw: st.DrawFn, *, quick: bool = False) -> Case:
     """The strategy. ``quick`` leaves out figures, and what numba must compile first."""
     values = Values(draw, 0)
-    command = values.pick(("run",) * 15 + ("compare",) * 2 + (() if quick else ("place", "durability")))
+    command = values.pick(("run",) * 15 + ("compare",) * 2 + (() if quick else ("assess", "durability")))
     is_batched = command == "durability" or (not quick and values.chance(12))
     values.duration_ns = SECOND * values.pick(
         (3600, 86400, 30 * 86400, 365 * 86400) if is_batched else (15, 3, 8, 25, 40)
     )
     scenario: Node = {"name": "fuzz", "seed": values.pick(range(100)), "duration": f"{values.duration_ns // SECOND}s"}
     scenario["cluster"] = _cluster(values)
-    load_kinds = [] if is_batched or command == "place" else _several(values, "load", (1, 1, 1, 2, 2, 3, 0))
+    load_kinds = [] if is_batched or command == "assess" else _several(values, "load", (1, 1, 1, 2, 2, 3, 0))
     loads = [_load(values, kind, index) for index, kind in enumerate(load_kinds)]
     wanted = [name for load in loads for name in _needs(load)]
-    if is_batched or command == "place":
+    if is_batched or command == "assess":
         wanted = ["pangu"]
     else:
         wanted += [values.pick([*_SUBSYSTEMS, "pangu", "pangu", "dayu"]) for _ in range(values.pick((0, 1, 1, 2)))]
@@ -481,7 +481,7 @@ def _slots(values: Values, scenario: Node) -> list[list[tuple[KeyPath, Node]]]:
 
 def _arguments(values: Values, command: str, slots: list[list[tuple[KeyPath, Node]]], quick: bool) -> tuple[str, ...]:
     arguments = ["--json"] if values.chance(50) else []
-    if command != "place" and (quick or not values.chance(2)):
+    if command != "assess" and (quick or not values.chance(2)):
         arguments.append("--no-figures")
     if command == "compare":
         path, node = values.pick(values.pick(slots))
@@ -492,5 +492,5 @@ def _arguments(values: Values, command: str, slots: list[list[tuple[KeyPath, Nod
     elif command != "run":
         key, choices = values.pick((("placement", list(POLICIES)), ("redundancy", _CODES[:4])))
         arguments += ["--vary", f"pangu.{key}={','.join(dict.fromkeys(values.pick(choices) for _ in range(2)))}"]
-        arguments += ["--runs", values.pick(("1", "2"))] if command == "durability" else []
+        arguments += ["--runs", values.pick(("1", "2"))] if command == "durability" else ["--quick", "--all"]
     return tuple(arguments)

@@ -70,7 +70,7 @@ def evaluate(case: Case) -> Verdict:
     with tempfile.TemporaryDirectory() as folder, redirect_stdout(output), redirect_stderr(output):
         file, results = Path(folder, "fuzz.yaml"), Path(folder, "results")
         file.write_text(json.dumps(case.scenario, indent=1), encoding="utf-8")
-        more = ("-o", str(results), *["-q"] * (case.command != "place"))
+        more = ("-o", str(results), "-q")
         try:
             with monitor.installed():
                 code = invoke([case.command, str(file), *case.arguments, "--data", str(DATA), *more])

@@ -1,4 +1,4 @@
-"""What ``feitian place`` and ``feitian import`` print, against values worked out by hand."""
+"""What ``feitian assess --quick`` and ``feitian import`` print, against values worked out by hand."""
 
 from __future__ import annotations
 
@@ -43,10 +43,11 @@ def test_a_key_that_decides_the_capacity_gets_no_warning(run: Run) -> None:
         "{name: unit, duration: 1m, cluster: {racks: 6, machines_per_rack: 1,"
         " machine: {disks: 1, disk: {capacity: 20MB}}}, pangu: {dataset: {bytes: 4MB, file_size: 16KiB}}}"
     )
-    screen = run("place", "a.yaml", "--vary=pangu.allocation_unit=4KiB,64KiB")
+    screen = run("assess", "a.yaml", "--quick", "--vary=pangu.allocation_unit=4KiB,64KiB")
     small, large = read_row(screen, "usable, room to rebuild a disk")
     assert small / large == pytest.approx(4, rel=0.02)
     assert "has no effect" not in screen
+    assert "data moved if" not in screen
 
 
 def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
@@ -56,7 +57,7 @@ def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
         " machine: {disks: 5, disk: {capacity: 100GB}}},"
         " pangu: {model: batched, dataset: {bytes: 400GB}}, sweep: {pangu.redundancy: [rs-10-4, rs-8-4]}}"
     )
-    screen = run("place", "a.yaml", "--all")
+    screen = run("assess", "a.yaml", "--quick", "--all")
     assert screen.startswith("With rs-10-4, the loss of one machine destroys data.")
     assert read_row(screen, "1 server fails") == [100, 0]
 
@@ -101,9 +102,12 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
         ]
     Path("tree.json").write_text(json.dumps({"nodes": nodes}))
     imported = run("import", "ceph", "tree.json", "-o", "c.yaml")
-    for screen in (imported, run("place", "c.yaml")):
-        assert re.search(r"disk destroys no data\. For some, such as osd\.\d+, the repair stops because disks", screen)
-        assert "Today, a lost machine destroys no data. The repair stops because the placement rule" in screen
+    assert re.search(r"disk destroys no data\. For some, such as osd\.\d+, the repair stops because disks", imported)
+    assert "Today, a lost machine destroys no data. The repair stops because the placement rule" in imported
+    assessed = run("assess", "c.yaml", "--quick")
+    assert "the loss of one disk, the repair stops because disks" in assessed
+    assert re.search(r"the loss of one machine[^.]*, the repair stops because the placement rule", assessed)
+    for screen in (imported, assessed):
         (usable_tb,) = read_row(screen, "usable, room to rebuild a disk")
         if is_backfilling:
             assert 1.7 < usable_tb < 1.87

@@ -1,4 +1,4 @@
-"""Loads the designs of ``compare --incidents`` from any scenario with a dataset."""
+"""Loads the designs of ``feitian assess`` from any scenario with a dataset."""
 
 from __future__ import annotations
 
@@ -6,17 +6,18 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from feitian_sim.experiments.assessment.observed import index_written_loads, reload, warn_of_schedules
-from feitian_sim.experiments.compare.variant_warnings import warn_of_shared_rule
 from feitian_sim.experiments.studies.axis_checks import Assignment, list_assignments
 from feitian_sim.experiments.studies.incidents import explain_missing_unit
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, is_condition_axis
+from feitian_sim.experiments.studies.variant_warnings import warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.plugin_limits import find_unbatched
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import PluginFailure
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT, WITHOUT_AXES
@@ -35,10 +36,11 @@ _SHARED_KEYS = (
 )
 
 
-def load_designs(request: StudyRequest) -> Study:
+def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     """Return the study of the variants, as Pangu's batched model runs them. One that lint rejects is ``rejected``.
 
-    Raises ScenarioError for other mistakes, and if no variant is left.
+    With ``allows_unbatched``, a variant with a plug-in that the batched model cannot run keeps its own model, and lacks
+    the rows that need the plug-in. Raises ScenarioError for other mistakes, and if no variant is left.
     """
     written = load(request.scenario, request.overrides, data=request.data, subsystems=request.subsystems, lint=False)
     axes = _list_axes(written, request.axes)
@@ -50,7 +52,7 @@ def load_designs(request: StudyRequest) -> Study:
     reasons = {}
     for point, variant in study.variants.items():
         try:
-            variants[point] = _locate_warnings(_derive(variant), request.overrides)
+            variants[point] = _locate_warnings(_derive(variant, allows_unbatched=allows_unbatched), request.overrides)
         except PluginFailure:
             raise
         except ScenarioProblems as error:
@@ -106,7 +108,7 @@ def _check_not_shared(scenario: Scenario, axes: Axes) -> None:
         if assignment := _find_shared(scenario, key, values):
             raise ScenarioError(
                 f"{assignment.origin} sets {dotted(assignment.path)}, which is the same for all designs of a table: "
-                "leave out the key, or the incidents"
+                "leave out the key, or use `feitian compare`"
             )
 
 
@@ -125,7 +127,7 @@ def list_other_systems(scenario: Scenario) -> list[str]:
     ]
 
 
-def _derive(variant: Loaded) -> Loaded:
+def _derive(variant: Loaded, *, allows_unbatched: bool) -> Loaded:
     """Return the variant with only Pangu, its reads and writes, and the recurring faults."""
     scenario = variant.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
@@ -133,8 +135,10 @@ def _derive(variant: Loaded) -> Loaded:
     settings = [
         *WITHOUT_AXES,
         *(f"{section}=null" for section in ("check", "validation", *list_other_systems(scenario))),
-        *("expect=[]", "show=[]", "operations=[]", "pangu.model=batched"),
+        *("expect=[]", "show=[]", "operations=[]"),
     ]
+    if not (allows_unbatched and any(find_unbatched(scenario, variant.policies))):
+        settings.append("pangu.model=batched")
     written_faults = zip(variant.data.get("faults") or (), scenario.faults, strict=True)
     recurring = [written for written, fault in written_faults if fault.trigger not in ("at", "message")]
     if len(recurring) < len(scenario.faults):

@@ -1,18 +1,14 @@
-"""The report of ``feitian place``: what each design survives and holds, and the measures of its layout."""
+"""The rows on the layout of each design, which ``feitian assess --all`` prints: balance, copysets and movement."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
-from pathlib import Path
 
-from feitian_sim.experiments.assessment.table import DesignTable, read_table
-from feitian_sim.experiments.place.place import Movement, Place, Survey, get_survey
-from feitian_sim.experiments.place.today import describe_today
+from feitian_sim.experiments.assessment.model import Movement, Survey
+from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.number_format import counted, format_labelled, format_number
-from feitian_sim.report.design_table import describe_dangers, describe_designs
-from feitian_sim.report.kinds.sweep import read_finished
-from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
 
@@ -20,33 +16,27 @@ _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90"
 _Surveys = Sequence[Survey | None]
 
 
-def build_report(folder: Path) -> Report:
-    """Return the report of a comparison of layouts. Raises EnvironmentFailure if it is not finished."""
-    table = read_table(read_finished(folder, Place.document_file))
-    if len(table.columns) == 1:
-        sentences = describe_today(table.columns[0].assessments[0], table.assumptions)
-    else:
-        sentences = describe_dangers(table)
-    return Report(
-        title=f"{table.scenario}: placement",
-        sections=[
-            Text(sentences=sentences, priority=Priority.ANSWER),
-            *describe_designs(table),
-            *tabulate_layouts(table),
-        ],
-    )
-
-
 def tabulate_layouts(table: DesignTable) -> list[Table]:
     """Return the main measures of the layouts, and the others, with a column for each design."""
-    surveys = [get_survey(column) for column in table.columns]
+    surveys = [column.survey for column in table.columns]
+    if not any(surveys):
+        return []
     columns = ["", *(column.name if len(table.columns) > 1 else "" for column in table.columns)]
     numeric = range(1, len(columns))
     legend = (
         "A copyset is a set of servers whose joint failure loses data. "
         "The scatter width of a server is the number of others with which it shares data."
     )
-    main = Table(title="Layout", columns=columns, rows=list(_list_main_rows(surveys)), numeric=numeric, legend=legend)
+    if any(len(column.assessments) > 1 for column in table.columns):
+        legend += " The rows are of each design's first layout."
+    main = Table(
+        title="Layout",
+        columns=columns,
+        rows=list(_list_main_rows(surveys)),
+        numeric=numeric,
+        legend=legend,
+        priority=Priority.DETAIL,
+    )
     details = Table(
         title="Layout in detail",
         columns=columns,

@@ -26,7 +26,7 @@ from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blaming
 
-#: What ``import`` and ``place`` ask for. The incidents are the runs from which the room follows.
+#: What ``import`` asks for. The incidents are the runs from which the room follows.
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)
 
 

@@ -1,4 +1,4 @@
-"""``feitian compare --incidents``: assesses each variant as a storage design, and puts the designs side by side.
+"""``feitian assess``: assesses each variant as a storage design, and puts the designs side by side.
 
 The results folder has ``assessment.json`` with the :class:`..assessment.table.DesignTable`, and ``assessment.csv`` with
 its cells as a tidy table.
@@ -15,13 +15,13 @@ from pathlib import Path
 from typing import ClassVar
 
 from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.assessment.choice import choose_design, get_direction, meets
 from feitian_sim.experiments.assessment.model import Section
 from feitian_sim.experiments.assessment.observed import reload
-from feitian_sim.experiments.assessment.rows import GROWTH_ROWS, define_row
+from feitian_sim.experiments.assessment.rows import GROWTH_ROWS, define_row, find_section
 from feitian_sim.experiments.assessment.table import DesignTable, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs, list_design_basis
-from feitian_sim.experiments.compare.design_choice import choose_design, get_direction, meets
-from feitian_sim.experiments.compare.design_variants import list_other_systems, load_designs, reject_missing_units
+from feitian_sim.experiments.assessment.variants import list_other_systems, load_designs, reject_missing_units
 from feitian_sim.experiments.estimate.estimate import Estimated, estimate
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
@@ -41,7 +41,8 @@ from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.lint.batched_limits import check_memory
 
 CSV_FILE = "assessment.csv"
-_SECTIONS = tuple(section for section in Section if section not in (Section.GROWTH, Section.LAYOUT))
+#: What ``--quick`` keeps: all but the probabilities of loss and the clients.
+_QUICK_SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.GROWTH, Section.LAYOUT)
 #: Today's layout, that of another design, and the copy on which a loss is simulated.
 _TABLES = 3
 #: The CPU seconds of a design without its requests, for ``--dry-run``. Source: measured on 10 and 200 machines.
@@ -63,12 +64,14 @@ class _Question:
     run_metrics: tuple[str, ...]
     #: The lines of ``expect`` and ``show`` about systems that do not run.
     left_out: tuple[str, ...]
+    #: The lines of ``expect`` and ``show`` about rows that ``--quick`` leaves out.
+    skipped: tuple[str, ...]
 
 
-class CompareDesigns(StudyKind):
+class Assess(StudyKind):
     """Assesses each variant under the assumptions of today's design."""
 
-    name: ClassVar[str] = "assessment"
+    name: ClassVar[str] = "assess"
     report: ClassVar[str] = "feitian_sim.report.kinds.assessment:build_report"
     document_file: ClassVar[str] = "assessment.json"
     other_files: ClassVar[tuple[str, ...]] = (CSV_FILE,)
@@ -76,6 +79,8 @@ class CompareDesigns(StudyKind):
 
     #: See :func:`..studies.incidents.parse_incidents`.
     incidents: tuple[str, ...] = (ALL_LEVELS,)
+    #: Whether to leave out the probabilities of loss and the run with clients.
+    quick: bool = False
     #: The label of today's design; None for the first.
     baseline: str | None = None
     #: The row by which a design is chosen among those that meet the expectations.
@@ -85,7 +90,7 @@ class CompareDesigns(StudyKind):
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
-        study = load_designs(request)
+        study = load_designs(request, allows_unbatched=self.quick)
         question = self._read_question(study.base)
         losses = [incident for incident in question.incidents if incident not in (ALL_LEVELS, Incident.GROWTH)]
         study = reject_missing_units(study, losses)
@@ -105,7 +110,8 @@ class CompareDesigns(StudyKind):
         settings = ("faults=[]", *list_time_settings(3600, samples=60), *list_budget_settings(variant, ()))
         of_run = estimate(reload(variant, *settings, lint=False), pilot_s)
         design_s = _DESIGN_S + _DESIGN_S_PER_MACHINE * of_run.machines
-        return replace(of_run, cpu_seconds=of_run.cpu_seconds + of_run.runs * design_s)
+        requests_s = 0.0 if self.quick else of_run.cpu_seconds
+        return replace(of_run, cpu_seconds=requests_s + of_run.runs * design_s)
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[DesignTable]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if no design can be assessed."""
@@ -114,10 +120,11 @@ class CompareDesigns(StudyKind):
         # Dask's workers may have more memory than this machine.
         if not isinstance(context.execution.engine, DaskEngine):
             _check_memory(study, has_runs=has_growth or bool(question.run_metrics))
+        sections = _QUICK_SECTIONS if self.quick else tuple(Section)
         table = yield from assess_designs(
             study,
             context,
-            (*_SECTIONS, Section.GROWTH) if has_growth else _SECTIONS,
+            [section for section in sections if has_growth or section is not Section.GROWTH],
             incidents=question.incidents,
             metrics=question.run_metrics,
             today=self._find_today(study),
@@ -144,7 +151,7 @@ class CompareDesigns(StudyKind):
             digest,
             table,
             "met" if is_met else "missed",
-            diagnostics=tuple(_diagnose_rejections(table, context)),
+            diagnostics=(*_diagnose_rejections(table, context), *_warn_of_equal_results(table)),
             basis=list_design_basis(study, context, study.run_count),
         )
 
@@ -175,8 +182,12 @@ class CompareDesigns(StudyKind):
         options = [*selected, *filter(None, [objective])]
         if name := next((name for name in options if name.startswith(absent)), None):
             raise ScenarioError(f"{name} is not measured, since the standard incidents run only Pangu")
-        requirements = tuple(line for line in lines if not line.metric.startswith(absent))
-        shown = selected or tuple(name for name in show if not name.startswith(absent))
+        if name := next(filter(self._skips, options), None):
+            raise ScenarioError(f"{name} is not measured with --quick: leave out one of them")
+        pangu_lines = [line for line in lines if not line.metric.startswith(absent)]
+        pangu_show = [name for name in show if not name.startswith(absent)]
+        requirements = tuple(line for line in pangu_lines if not self._skips(line.metric))
+        shown = selected or tuple(name for name in pangu_show if not self._skips(name))
         names = dict.fromkeys((*shown, *options, *(line.metric for line in requirements)))
         return _Question(
             requirements=requirements,
@@ -185,7 +196,13 @@ class CompareDesigns(StudyKind):
             incidents=_add_needed_incidents(self.incidents, [name for name in names if name.startswith(PREFIX)]),
             run_metrics=tuple(sorted(name for name in names if not name.startswith(PREFIX))),
             left_out=tuple(text for text in (*(line.text for line in lines), *show) if text.startswith(absent)),
+            skipped=(*(line.text for line in pangu_lines if self._skips(line.metric)), *filter(self._skips, pangu_show)),
         )
+
+    def _skips(self, name: str) -> bool:
+        """Return whether ``quick`` leaves out a row. A metric of a run is measured in the run with clients."""
+        section = find_section(name) if name.startswith(PREFIX) else Section.CLIENTS
+        return self.quick and section is not None and section not in _QUICK_SECTIONS
 
 
 def _expand(names: Sequence[str], base: Loaded) -> tuple[str, ...]:
@@ -207,8 +224,30 @@ def _add_needed_incidents(incidents: Sequence[str], rows: Sequence[str]) -> tupl
 
 def _warn_of_left_out(question: _Question) -> Iterator[Diagnostic]:
     for text in question.left_out:
-        message = f"`feitian compare --incidents` runs only Pangu, and does not evaluate {text}: use `feitian run`"
+        message = f"`feitian assess` runs only Pangu, and does not evaluate {text}: use `feitian run`"
         yield create_warning("not-evaluated", message, subject=text)
+    for text in question.skipped:
+        message = f"`feitian assess --quick` does not evaluate {text}: leave out --quick"
+        yield create_warning("not-evaluated", message, subject=text)
+
+
+def _warn_of_equal_results(table: DesignTable) -> Iterator[Diagnostic]:
+    """Yield a warning for each varied key such that the designs that differ only in it have the same results."""
+    columns = [column for column in table.columns if column.assessments]
+    for key in dict.fromkeys(key for column in columns for key in column.axes):
+        pairs = [
+            (one, other)
+            for number, one in enumerate(columns)
+            for other in columns[:number]
+            if one.axes | {key: ""} == other.axes | {key: ""}
+        ]
+        if pairs and all(one.assessments == other.assessments for one, other in pairs):
+            yield create_warning(
+                "axis-ignored",
+                f"{key} has no effect in `feitian assess`: all its values give the same results. "
+                "`feitian compare` also runs the loads and faults",
+                subject=key,
+            )
 
 
 def _check_memory(study: Study, *, has_runs: bool) -> None:

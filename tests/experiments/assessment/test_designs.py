@@ -1,4 +1,4 @@
-"""``compare --incidents``: the rows of a design, the choice by requirements, and the study."""
+"""``feitian assess``: the rows of a design, the choice by requirements, and the study."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.assessment.choice import choose_design
 from feitian_sim.experiments.assessment.model import (
     CONSEQUENCES,
     Assessment,
@@ -21,9 +22,8 @@ from feitian_sim.experiments.assessment.model import (
     UnitLoss,
 )
 from feitian_sim.experiments.assessment.rows import list_cells, list_rows
+from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.assessment.table import Column, DesignTable, dump_table, read_table
-from feitian_sim.experiments.compare.design_choice import choose_design
-from feitian_sim.experiments.compare.designs import CompareDesigns
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.run import Run
 from feitian_sim.kernel import ScenarioError
@@ -33,6 +33,7 @@ from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.glossary import meanings
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.batched import BatchedRuns
+from tests.support.paths import REPOSITORY
 
 ASSUMPTIONS = Assumptions(fill_limit=0.85, reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)
 PLANNED = {
@@ -146,13 +147,42 @@ def test_every_row_can_be_required_and_explained() -> None:
 
 def test_a_run_points_to_the_command_that_evaluates_a_row(tmp_path: Path) -> None:
     path = _write(tmp_path, expect=["design.usable_bytes > 1GB"], show=["design.switch_ratio"])
-    for kind, count in ((Run(), 2), (CompareDesigns(), 0)):
+    for kind, count in ((Run(), 2), (Assess(), 0)):
         study = kind.prepare(StudyRequest(params=kind, scenario=path))
         assert sum("use `feitian assess FILE`" in warning.message for warning in study.diagnostics) == count
 
 
+def test_a_quick_assessment_names_the_rows_that_it_does_not_evaluate(tmp_path: Path) -> None:
+    expect = ["design.usable_bytes > 1GB", "design.yearly_loss_ratio < 1%", "pangu.chunks_lost == 0"]
+    path = _write(tmp_path, expect=expect, show=["design.switch_ratio", "design.read_p99_repair_s"])
+    kind = Assess(quick=True)
+    study = kind.prepare(StudyRequest(params=kind, scenario=path))
+    skipped = [warning.subject for warning in study.diagnostics if "leave out --quick" in warning.message]
+    assert skipped == [*expect[1:], "design.read_p99_repair_s"]
+
+
+@pytest.mark.slow
+def test_only_a_quick_assessment_takes_a_code_that_the_batched_model_cannot_run(tmp_path: Path) -> None:
+    """Six pieces on six racks, of which any four give the data."""
+    code = {"kind": f"{REPOSITORY}/scenarios/plugins/clay_code.py:Clay", "k": 4, "m": 2}
+    path = _write(tmp_path, pangu={"redundancy": code, "dataset": {"bytes": "1GB"}})
+    results = feitian_sim.assess(path, quick=True, output=tmp_path)
+    assert results.table.loc["design.tolerated_racks_count"].tolist() == [2]
+    with pytest.raises(ScenarioError, match="the batched model cannot run"):
+        feitian_sim.assess(path, output=tmp_path)
+
+
+def test_python_names_the_replacement_of_place_and_of_incidents(tmp_path: Path) -> None:
+    with pytest.raises(AttributeError, match=r"use feitian_sim\.assess"):
+        feitian_sim.place(_write(tmp_path))
+    with pytest.raises(ScenarioError, match=r"use feitian_sim\.assess"):
+        feitian_sim.compare(_write(tmp_path), incidents=True)
+    with pytest.raises(ScenarioError, match="incidents: a name or a list"):
+        feitian_sim.assess(_write(tmp_path), incidents=True)
+
+
 def test_a_named_row_adds_the_incident_that_it_needs(tmp_path: Path) -> None:
-    kind = CompareDesigns(incidents=("disk",), objective="design.named_at_risk_s[machine=r9/m0]")
+    kind = Assess(incidents=("disk",), objective="design.named_at_risk_s[machine=r9/m0]")
     with pytest.raises(ScenarioError, match="there is no machine 'r9/m0'"):
         kind.prepare(StudyRequest(params=kind, scenario=_write(tmp_path)))
 
@@ -171,7 +201,7 @@ def test_a_file_is_compared_at_its_fill_limit(tmp_path: Path, monkeypatch, capsy
         place(runs, loaded, *given, **options)
 
     monkeypatch.setattr(BatchedRuns, "__init__", count_placing)
-    results = feitian_sim.compare(path, incidents=True, baseline="three", output=tmp_path)
+    results = feitian_sim.assess(path, baseline="three", output=tmp_path)
     assert list(results.table) == ["three", "two", "seven"]
     usable_bytes = results.table.loc["design.usable_bytes"]
     assert [usable_bytes["three"], usable_bytes["two"]] == pytest.approx([70e9 / 3, 70e9 / 2], rel=0.08)
@@ -186,7 +216,7 @@ def test_a_file_is_compared_at_its_fill_limit(tmp_path: Path, monkeypatch, capsy
     capsys.readouterr()
     _write(tmp_path, variants=variants, expect=["design.tolerated_racks_count >= 2", "design.usable_bytes > 1GB"])
     options = f"--baseline three --metric design.usable_bytes --json --no-figures -j 1 -o {tmp_path}"
-    assert invoke(["compare", str(path), "--incidents", *options.split()]) is ExitCode.FAILED
+    assert invoke(["assess", str(path), *options.split()]) is ExitCode.FAILED
     assert [row["name"] for row in json.loads(capsys.readouterr().out)["rows"]] == ["design.usable_bytes"]
     assert placed == [3, 2]
 
@@ -196,9 +226,6 @@ def test_the_table_does_not_depend_on_the_engine(tmp_path: Path) -> None:
     pytest.importorskip("distributed")
     path = _write(tmp_path, sweep={"pangu.placement": ["pangu", "copyset"]})
     engines = {"one": {}, "dask": {"engine": "dask", "jobs": 2}}
-    one, dask = (
-        feitian_sim.compare(path, incidents=True, runs=2, output=tmp_path / name, **options)
-        for name, options in engines.items()
-    )
+    one, dask = (feitian_sim.assess(path, runs=2, output=tmp_path / name, **options) for name, options in engines.items())
     assert one.document == dask.document
     assert one.summary["low"].notna().any()

@@ -1,0 +1,57 @@
+"""``feitian assess``: puts storage designs side by side in one table."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import click
+
+from feitian_sim.cli import options
+from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.study import start
+
+
+@click.command("assess", short_help="Assess storage designs: survival, capacity, cost, risk and repair.")
+@options.combined(options.file, options.vary)
+@click.option(
+    "--incidents",
+    multiple=True,
+    default=["all"],
+    metavar="LIST",
+    help="The incidents to simulate: any of all,disk,machine,rack,power_domain,zone,growth, or a named loss: "
+    "machine=NAME. Default: all, the loss of a unit of every level. Repeatable.",
+)
+@click.option("--quick", is_flag=True, help="Leave out the probabilities of data loss and the rows on clients.")
+@click.option("--baseline", metavar="VARIANT", help="The variant that is today's design. Default: the first.")
+@click.option("--objective", metavar="METRIC", help="Choose the design that is best in this row.")
+@click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this row. Repeatable.")
+@options.combined(options.runs, options.dry_run, options.study)
+def assess_command(
+    file: Path,
+    incidents: tuple[str, ...],
+    quick: bool,
+    baseline: str | None,
+    objective: str | None,
+    metrics: tuple[str, ...],
+    **given: Any,
+) -> ExitCode:
+    """Assess the storage design of FILE, or each of its variants, and print one table of designs.
+
+    The table says what each design survives, its usable capacity and cost, its chances of loss, and its repairs. The
+    first variant is today's design. Each design has one layout; --runs adds layouts and intervals. --all adds every
+    simulated loss, and the rows on the layout: balance, copysets, and the data moved on growth.
+
+    `feitian explain design.usable_bytes` explains a number. The exit code is 1 if a design misses an expectation.
+    """
+    from feitian_sim.experiments.assessment.study import Assess
+    from feitian_sim.experiments.studies.incidents import parse_incidents
+
+    kind = Assess(
+        incidents=parse_incidents(",".join(incidents)),
+        quick=quick,
+        baseline=baseline,
+        objective=objective,
+        metrics=metrics,
+    )
+    return start(kind, file, given)

@@ -1,1 +1,0 @@
-"""``feitian place``: what the data layouts of placement policies survive, and how much they hold."""
