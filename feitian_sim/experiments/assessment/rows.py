@@ -16,6 +16,7 @@ from feitian_sim.experiments.assessment.model import (
     Missing,
     RepairOutcome,
     Risk,
+    Section,
     UnitLoss,
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
@@ -92,6 +93,21 @@ def describe_consequence(outcome: RepairOutcome, losses: Iterable[UnitLoss]) -> 
     left_ratio = max(loss.curve[-1][1] / max(1.0, *(missing for _, missing in loss.curve)) for loss in stalled)
     share = f"up to {format_quantity(left_ratio, 'ratio')} of " if left_ratio < 1 else ""
     return f"{reason}: {share}the lost data waits for the replacement"
+
+
+def find_section(name: str) -> Section | None:
+    """Return the section that gives a row of a design; None for the switch, which is of two designs."""
+    plain_name = split_row_name(name)[0].removeprefix(PREFIX)
+    sections = {
+        ("tolerated_",): Section.SURVIVAL,
+        ("usable_", "usd_"): Section.ROOM,
+        ("yearly_",): Section.YEARLY,
+        ("outage_",): Section.OUTAGE,
+        ("read_", "write_", "throughput_"): Section.CLIENTS,
+        ("growth_",): Section.GROWTH,
+        ("switch_",): None,
+    }
+    return next((section for starts, section in sections.items() if plain_name.startswith(starts)), Section.INCIDENTS)
 
 
 def _find_position(name: str) -> int:

@@ -211,9 +211,9 @@ def test_the_batched_model_rejects_them_before_it_starts(path, what, tmp_path):
         "replace_after": "1d",
         "target": {"role": "pangu.chunkserver", "mode": "all"},
     }
-    for study, more in ((feitian_sim.durability, {}), (feitian_sim.plan, {"plan": {"horizon": "1year"}})):
+    for study in (feitian_sim.durability, feitian_sim.assess):
         with pytest.raises(ScenarioError, match=message):
-            study(path, overrides={"sweep": {"_replace": True}, "faults": [rate], **more}, output=tmp_path)
+            study(path, overrides={"sweep": {"_replace": True}, "faults": [rate]}, output=tmp_path)
 
 
 @pytest.mark.parametrize(

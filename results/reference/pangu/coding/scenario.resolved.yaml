@@ -52,7 +52,6 @@ cluster:
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
-    moved_tb_usd: 0.0
   clients:
     machines: 30
 kuafu:

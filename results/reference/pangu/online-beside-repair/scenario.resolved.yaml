@@ -53,7 +53,6 @@ cluster:
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
-    moved_tb_usd: 0.0
 kuafu:
   proxies: true
   cpu_per_message: 20us
