@@ -55,7 +55,7 @@ test-release: $(DEVELOPING)  #: the release tier: notebooks, the examples of the
 	$(PYTEST) -m release tests/$(PACKAGE)
 
 test-compiled: $(DEVELOPING)  #: the part of the slow tier that compares the compiled loops with the interpreted ones
-	$(PYTEST) tests/kernel/test_compiled.py tests/pangu/batched/test_compiled_loops.py
+	$(PYTEST) tests/kernel/jit/test_compiled.py tests/pangu/batched/test_compiled_loops.py
 
 durations: $(DEVELOPING)  #: run the fast and slow tiers and record their CPU times, which assign the tiers; PACKAGE=pangu selects one
 	$(PYTEST) -m 'not release' --record-durations tests/$(PACKAGE)

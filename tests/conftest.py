@@ -13,9 +13,9 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.compiled import compiling
-from feitian_sim.kernel.datasets import datasets
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.kernel.memory_limits import MemoryLimit
+from feitian_sim.kernel.settings.datasets import datasets
 from tests.support.outside_data import skip_without
 from tests.support.timing import FakeClock
 from tests.tools import durations
@@ -62,7 +62,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         if durations.get_tier(item) != "fast":
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
-        patch.setattr("feitian_sim.kernel.compiled._import_backend", _reject_compilation)
+        patch.setattr("feitian_sim.kernel.jit.compiled._import_backend", _reject_compilation)
         with compiling("never"):
             return (yield)
 
@@ -106,7 +106,7 @@ def scenarios() -> Path:
 def data_dir(request: pytest.FixtureRequest) -> Path:
     """The folder of outside data. Skips the test unless it has the data sets that the test's `data` mark names."""
     names = [name for mark in request.node.iter_markers("data") for name in mark.args]
-    assert names, "name the data sets of feitian_sim/kernel/datasets.toml: @pytest.mark.data(NAME, ...)"
+    assert names, "name the data sets of feitian_sim/kernel/settings/datasets.toml: @pytest.mark.data(NAME, ...)"
     skip_without([file for name in names for file in datasets()[name].sha256])
     return Path(os.environ["FEITIAN_DATA"])
 

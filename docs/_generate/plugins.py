@@ -13,7 +13,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from feitian_sim.scenario.components import list_components
+from feitian_sim.scenario.plugins.components import list_components
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 from .docstrings import render_object

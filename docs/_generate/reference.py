@@ -9,11 +9,18 @@ from functools import cache
 from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario.explain import Explanation, _explain_key, explain, explain_model, explain_options, keys
-from feitian_sim.scenario.glossary import CHOICES
 from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.schema import scenario_schema
+from feitian_sim.scenario.reference.explain import (
+    Explanation,
+    _explain_key,
+    explain,
+    explain_model,
+    explain_options,
+    keys,
+)
+from feitian_sim.scenario.reference.glossary import CHOICES
+from feitian_sim.scenario.reference.schema import scenario_schema
 
 from .commands import render_commands
 from .design_table import render_design_table

@@ -52,11 +52,11 @@ from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import ScenarioWarning
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.session_classes import SessionClasses
+from feitian_sim.scenario.plugins.session_classes import SessionClasses
 from feitian_sim.scenario.source.fragments import VARIANT
 from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS

@@ -21,7 +21,7 @@ import pandas as pd
 from feitian_sim.experiments.studies.study import Axes, Point
 from feitian_sim.kernel import ScenarioError, units
 from feitian_sim.kernel.problem import DICT_NAME
-from feitian_sim.scenario.session_classes import PREFIX, SessionClasses
+from feitian_sim.scenario.plugins.session_classes import PREFIX, SessionClasses
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH
 from feitian_sim.trust import announcing

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
     from feitian_sim.experiments.check.failure_scenario import SavedFailure
     from feitian_sim.experiments.replay.why import Why
-    from feitian_sim.scenario.session_classes import SessionClasses
+    from feitian_sim.scenario.plugins.session_classes import SessionClasses
 
 
 class Displayed(ABC):

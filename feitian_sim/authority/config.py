@@ -8,8 +8,8 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
-from feitian_sim.kernel.knobs import Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
+from feitian_sim.kernel.settings.knobs import Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery, WaitsWith
 
 
 class ZhongkuiConfig(StrictModel):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Metric, total
+from feitian_sim.kernel.measures.metric import Metric, total
 
 _TOTALS = "zhongkui.totals"
 

@@ -37,7 +37,13 @@ _DOORS: Mapping[str, tuple[str, ...]] = {
 }  # fmt: skip
 #: Packages that may read the host, since they are no part of a simulation. ``kernel.compiled`` reads the CPU time only to
 #: choose between two forms of a loop that give the same bits.
-_OUTSIDE = ("feitian_sim.kernel.compiled", "feitian_sim.cli", "feitian_sim.experiments", "feitian_sim.report", __name__)
+_OUTSIDE = (
+    "feitian_sim.kernel.jit.compiled",
+    "feitian_sim.cli",
+    "feitian_sim.experiments",
+    "feitian_sim.report",
+    __name__,
+)
 _STANDARD_LIBRARY = os.path.dirname(os.__file__)
 
 

@@ -68,7 +68,7 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
     from feitian_sim.experiments.results.confinement import make_folder, write_file
     from feitian_sim.experiments.results.store import wrapping_os_errors
     from feitian_sim.experiments.shipped_scenarios import SCHEMA, folder, shipped_scenario
-    from feitian_sim.kernel.datasets import where_to_get
+    from feitian_sim.kernel.settings.datasets import where_to_get
 
     template = template or "quickstart"
     source = _template(template) if example is None else shipped_scenario(example)

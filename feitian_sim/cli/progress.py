@@ -72,7 +72,7 @@ def progress_listener(
 
 @contextmanager
 def _watching_compilation(listener: Callable[[], None]) -> Iterator[None]:
-    from feitian_sim.kernel.compiled import set_compilation_listener
+    from feitian_sim.kernel.jit.compiled import set_compilation_listener
 
     set_compilation_listener(listener)
     try:

@@ -11,7 +11,7 @@ from feitian_sim.cli.output import print_json, print_table
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.shipped_scenarios import ShippedScenario
-    from feitian_sim.scenario.explain import Explanation
+    from feitian_sim.scenario.reference.explain import Explanation
 
 KINDS = (
     "scenarios",
@@ -63,11 +63,11 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
         return [(found.id, _summary(found)) for found in shipped_scenarios()]
     if kind == "presets":
-        from feitian_sim.scenario.preset_list import list_presets
+        from feitian_sim.scenario.reference.preset_list import list_presets
 
         return [(preset.name, preset.key, preset.meaning) for preset in list_presets()]
     if kind == "roles":
-        from feitian_sim.scenario.glossary import ROLES
+        from feitian_sim.scenario.reference.glossary import ROLES
 
         return list(ROLES.items())
     if kind == "metrics":
@@ -89,7 +89,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         return _list_components()
     if kind == "policies":
         return _policies()
-    from feitian_sim.scenario.explain import explain
+    from feitian_sim.scenario.reference.explain import explain
 
     found = explain("faults" if kind == "faults" else "load").inside
     return sorted((name, meaning.replace("``", "")) for name, meaning in found)
@@ -101,7 +101,7 @@ def _summary(scenario: ShippedScenario) -> str:
 
 
 def _list_components() -> list[tuple[str, ...]]:
-    from feitian_sim.scenario.components import list_components
+    from feitian_sim.scenario.plugins.components import list_components
     from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
     return [
@@ -114,7 +114,7 @@ def _list_components() -> list[tuple[str, ...]]:
 
 
 def _policies() -> list[tuple[str, ...]]:
-    from feitian_sim.scenario.glossary import CHOICES
+    from feitian_sim.scenario.reference.glossary import CHOICES
 
     # Placement policies are the most requested; the others are prefixed with their kind.
     called = {key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES}
@@ -163,7 +163,7 @@ def _print_matches(query: str, as_json: bool) -> bool:
     from dataclasses import asdict, astuple
 
     from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
-    from feitian_sim.scenario.search import Entry, entries, search
+    from feitian_sim.scenario.reference.search import Entry, entries, search
 
     examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in shipped_scenarios())
     matches = search(query, [*entries(), *examples])
@@ -182,8 +182,8 @@ def _print_matches(query: str, as_json: bool) -> bool:
 def _found(key: str) -> tuple[Explanation, ...]:
     from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
     from feitian_sim.kernel import ScenarioError
-    from feitian_sim.scenario.explain import Explanation
-    from feitian_sim.scenario.glossary import meanings
+    from feitian_sim.scenario.reference.explain import Explanation
+    from feitian_sim.scenario.reference.glossary import meanings
 
     if key.startswith("durability."):
         from feitian_sim.experiments.losses.figures import METRICS
@@ -205,6 +205,6 @@ def _found(key: str) -> tuple[Explanation, ...]:
 @click.command("schema", short_help="Print the JSON Schema of scenario files, for editors.")
 def schema_command() -> None:
     """Print the JSON Schema: `feitian schema > feitian.schema.json`."""
-    from feitian_sim.scenario.schema import scenario_schema
+    from feitian_sim.scenario.reference.schema import scenario_schema
 
     print_json(scenario_schema())

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
     from feitian_sim.experiments.studies.result import Execution, StudyResult
     from feitian_sim.experiments.studies.study import Study
-    from feitian_sim.kernel.diagnostic import Diagnostic
+    from feitian_sim.kernel.measures.diagnostic import Diagnostic
 
 #: Without a terminal, the seconds between two lines of progress, for the kinds that differ from a run.
 _LINE_EVERY_S = {"sweep": 0.0, "compare": 0.0, "durability": 2.0, "assess": 2.0}

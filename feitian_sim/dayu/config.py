@@ -9,9 +9,9 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
-from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
 from feitian_sim.runtime.releases import ReleaseConfig, Version

@@ -35,7 +35,7 @@ from feitian_sim.dayu.plan import PACKAGE, Role, max_concurrent
 from feitian_sim.dayu.ports import node_at
 from feitian_sim.dayu.rollback import decide_gate
 from feitian_sim.kernel import HOUR, SECOND, noop
-from feitian_sim.kernel.phrases import format_list
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess

@@ -9,9 +9,9 @@ import numpy as np
 
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.dayu.stalls import find_open_wait
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import format_list
 from feitian_sim.runtime.decisions import Action, describe_log_catch_ups, iterate_facts
 
 

@@ -12,13 +12,13 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.kernel import unfinished as kernel_unfinished
+from feitian_sim.kernel.measures import unfinished as kernel_unfinished
 
 if TYPE_CHECKING:
     from feitian_sim.dayu import facts
     from feitian_sim.hardware import facts as hardware_facts
     from feitian_sim.nuwa import facts as nuwa_facts
-    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.pangu.facts import trace as pangu_trace_facts
     from feitian_sim.runtime import status_facts as runtime_status_facts
 
 _REMEDY = "add a rollout to the section dayu that ends within the run"

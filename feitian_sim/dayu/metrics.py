@@ -8,8 +8,8 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.intervals import Interval, lengths
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Kinds, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.measures.intervals import Interval, lengths
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Kinds, Metric, Tables, count, lasted, rows
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _ENDED = "dayu.rollout_ended"

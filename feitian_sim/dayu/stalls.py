@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
-from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.measured_run import MeasuredRun
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from operator import itemgetter
 
 from feitian_sim.pangu.metrics import bottleneck as pangu
-from feitian_sim.pangu.repair_limits import DELAY, DISK_SPACE, LIMITS, NO_TARGET, SERVERS, WAITS, Limit
+from feitian_sim.pangu.recovery.repair_limits import DELAY, DISK_SPACE, LIMITS, NO_TARGET, SERVERS, WAITS, Limit
 
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
 MAX_ELECTION_S = 10.0

@@ -10,21 +10,21 @@ from feitian_sim.experiments.bottleneck import detection_bottleneck
 from feitian_sim.experiments.results.usage import FULL, MIN_COST_RATIO, Activity, Remark, Usage, select_most_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
-from feitian_sim.pangu import repair_limits as limits
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import BelowMinimum, Repair, RepairLimited
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.facts.core import BelowMinimum, Repair, RepairLimited
+from feitian_sim.pangu.facts.moves import CommitTime, CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.load_limits import COMMIT_KEYS
 from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
 from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
 from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
-from feitian_sim.pangu.move_facts import CommitTime, CopyUsage, ReplicaMoved, SlotsHeld, SourceRead
 from feitian_sim.pangu.placement.policy import DISKS_FULL
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.recovery import repair_limits as limits
 from feitian_sim.runtime.limitations import LINKS
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.scenario.components import DEFAULT
+from feitian_sim.scenario.plugins.components import DEFAULT
 
 #: By activity: the sections of ``pangu`` from which it takes its limits, in order.
 _SECTIONS = {

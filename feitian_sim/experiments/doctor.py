@@ -12,7 +12,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.compiled import find_cache_folder
+from feitian_sim.kernel.jit.compiled import find_cache_folder
 
 #: The oldest version that the project's metadata allows.
 _OLDEST_PYTHON = (3, 11)

@@ -14,10 +14,10 @@ from pydantic import BaseModel, ValidationError
 from feitian_sim.hardware.disk.models import ASSUMED_VALUES, DISKS, DiskConfig
 from feitian_sim.kernel import units
 from feitian_sim.kernel.distributions import Distribution
-from feitian_sim.kernel.knobs import Cost
-from feitian_sim.kernel.merge import PRESET
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.settings.knobs import Cost
+from feitian_sim.kernel.settings.marks import Acts, Basis
+from feitian_sim.kernel.settings.merge import PRESET
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.key_reads import format_field

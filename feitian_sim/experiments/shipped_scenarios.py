@@ -12,8 +12,8 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.shipped_files import folder as folder
-from feitian_sim.kernel.shipped_files import names_like
+from feitian_sim.kernel.settings.shipped_files import folder as folder
+from feitian_sim.kernel.settings.shipped_files import names_like
 
 VALIDATION = "validation"
 SCHEMA = "feitian.schema.json"

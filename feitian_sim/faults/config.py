@@ -24,7 +24,7 @@ from feitian_sim.faults.kinds import (
     random_delays,
     rpc_failures,
 )
-from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.kernel.settings.deferred import Deferred
 
 #: Any fault of a scenario: one line for each kind.
 FaultConfig = Annotated[

@@ -22,8 +22,8 @@ from feitian_sim.kernel import (
     StrictModel,
     written,
 )
-from feitian_sim.kernel.config_types import Names
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import Names
 
 if TYPE_CHECKING:
     from feitian_sim.faults.cluster_names import Places

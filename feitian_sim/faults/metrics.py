@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import Measured, Metric, Tables, count, total
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, total
 
 _READ = "faults.trace_read"
 

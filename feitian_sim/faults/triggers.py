@@ -115,7 +115,7 @@ def declared_facts() -> dict[str, bool]:
 
     The source is searched, because importing every subsystem would take seconds.
     """
-    files = sorted([*_PACKAGE.rglob("*facts.py"), *_PACKAGE.glob("kernel/*.py")])
+    files = sorted([*_PACKAGE.rglob("*facts.py"), *_PACKAGE.rglob("facts/*.py"), *_PACKAGE.glob("kernel/**/*.py")])
     found = (re.findall(r'^@fact\(\s*"([\w.]+)"([^)]*)', file.read_text("utf-8"), re.MULTILINE) for file in files)
     return {kind: "canonical=False" not in options for of_file in found for kind, options in of_file}
 

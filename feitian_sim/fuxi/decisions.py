@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import format_list
 from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: By the scheduler's reason for a revocation.

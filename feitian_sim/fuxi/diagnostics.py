@@ -8,8 +8,8 @@ from feitian_sim.fuxi.limitations import LIMITATIONS
 from feitian_sim.fuxi.metrics import list_warnings
 from feitian_sim.fuxi.service.metrics import find_degraded
 from feitian_sim.fuxi.stalls import stalled
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations, select_names
 from feitian_sim.runtime.measured_run import MeasuredRun

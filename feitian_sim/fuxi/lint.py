@@ -35,7 +35,7 @@ from feitian_sim.kernel.distributions import Constant
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, nearest
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 

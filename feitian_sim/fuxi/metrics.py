@@ -11,9 +11,20 @@ from feitian_sim.fuxi.job.metrics import JOB_METRICS, busy_span_s
 from feitian_sim.fuxi.ports import MASTER_ROLE
 from feitian_sim.fuxi.resources import TOO_LARGE, TOO_WIDE
 from feitian_sim.fuxi.service.metrics import SERVICE_METRICS
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import AtLeast, Column, Floats, Measured, Metric, Tables, count, failovers, lasted, total
-from feitian_sim.kernel.request_latency import find_load_periods, per_s_of, sum_within
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Floats,
+    Measured,
+    Metric,
+    Tables,
+    count,
+    failovers,
+    lasted,
+    total,
+)
+from feitian_sim.kernel.measures.request_latency import find_load_periods, per_s_of, sum_within
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"

@@ -9,9 +9,9 @@ import numpy as np
 from feitian_sim.fuxi.facts import MachineLost, MasterReady, MasterStopped
 from feitian_sim.fuxi.job.facts import ATTEMPTS_PER_MASTER, InstanceEnded, InstanceOpen
 from feitian_sim.fuxi.ports import MASTER_ROLE
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.intervals import Interval
-from feitian_sim.kernel.metric import Column, Tables, list_failovers, rows
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.kernel.measures.intervals import Interval
+from feitian_sim.kernel.measures.metric import Column, Tables, list_failovers, rows
 
 
 def list_periods(tables: Tables) -> Iterator[Period]:

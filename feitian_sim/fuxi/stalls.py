@@ -14,7 +14,7 @@ import numpy as np
 from feitian_sim.fuxi.job.metrics import open_jobs
 from feitian_sim.fuxi.service.metrics import unserved, wanted_services
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
 
 _MAX_NAMES = 3
 #: Facts that are a job's progress, and the column with its name; the longest table last.

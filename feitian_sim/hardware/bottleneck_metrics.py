@@ -6,7 +6,7 @@ from functools import partial
 
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.metric import Metric, Tables
+from feitian_sim.kernel.measures.metric import Metric, Tables
 
 
 def metric_id(resource_type: ResourceType) -> str:

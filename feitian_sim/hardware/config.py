@@ -24,8 +24,8 @@ from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
-from feitian_sim.kernel.merge import PRESET, merge
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
+from feitian_sim.kernel.settings.merge import PRESET, merge
 
 __all__ = [
     "ClientMachines",

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import StrictModel
-from feitian_sim.kernel.config_types import Names
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import Names
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig

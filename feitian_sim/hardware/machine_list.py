@@ -30,11 +30,11 @@ from feitian_sim.hardware.config import (
 )
 from feitian_sim.hardware.inventory import ListedMachine, ListedMachines, matches
 from feitian_sim.kernel import Ratio, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
-from feitian_sim.kernel.merge import PRESET, merge
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
+from feitian_sim.kernel.settings.merge import PRESET, merge
+from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.kernel.units import format_size, rounded_size
-from feitian_sim.kernel.value_errors import format_value_error
 
 Cells = Mapping[str, str]
 

@@ -8,8 +8,8 @@ from functools import partial
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.columns import among
-from feitian_sim.kernel.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.measures.columns import among
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
 
 JOULES_PER_KWH = 3.6e6
 #: The facts that end work which moves data in bulk: repairs, moves, drains, jobs and replayed flows.

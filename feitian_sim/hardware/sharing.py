@@ -49,7 +49,7 @@ from feitian_sim.hardware.turns import (
 )
 from feitian_sim.kernel import SECOND, Size, StrictModel
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.flows.engine import FlowEngine

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 
 #: Utilisation at which a link counts as saturated; below 1 because rates are rounded.
 FULL = 0.999

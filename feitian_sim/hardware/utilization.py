@@ -18,8 +18,8 @@ import numpy as np
 from feitian_sim.hardware.facts import Busiest, Metered
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND, LoadComplete
-from feitian_sim.kernel.metric import Floats
-from feitian_sim.kernel.unfinished import LoadPeriod
+from feitian_sim.kernel.measures.metric import Floats
+from feitian_sim.kernel.measures.unfinished import LoadPeriod
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter

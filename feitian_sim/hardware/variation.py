@@ -14,8 +14,8 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import SECOND, Duration, Ratio, Simulation, StrictModel, written
 from feitian_sim.kernel.portable_math import logs
-from feitian_sim.kernel.presets import declare_preset, expand_preset
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
+from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.machine import Machine

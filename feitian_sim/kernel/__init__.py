@@ -9,7 +9,6 @@ All nine rules are in ``docs/explanation/architecture.md``.
 """
 
 from feitian_sim.kernel.callbacks import Steps, noop
-from feitian_sim.kernel.config_types import Bandwidth, Duration, Frequency, Ratio, Size, StrictModel, policy_from, written
 from feitian_sim.kernel.disk_contents import DiskContents
 from feitian_sim.kernel.distributions import Distribution, DurationDistribution, IntervalDistribution, SizeDistribution
 from feitian_sim.kernel.errors import (
@@ -20,16 +19,26 @@ from feitian_sim.kernel.errors import (
     ScenarioError,
     SimulatedError,
 )
-from feitian_sim.kernel.event_trace import EventRecorder
 from feitian_sim.kernel.facts import Fact, FactBus, fact
+from feitian_sim.kernel.measures.stalled import Stalled, silent_since_s
+from feitian_sim.kernel.measures.tables import FactTables
+from feitian_sim.kernel.measures.unfinished import LoadClosed, LoadComplete, Unfinished
 from feitian_sim.kernel.owner import Owner
 from feitian_sim.kernel.random_streams import Stream
 from feitian_sim.kernel.record import record
+from feitian_sim.kernel.settings.types import (
+    Bandwidth,
+    Duration,
+    Frequency,
+    Ratio,
+    Size,
+    StrictModel,
+    policy_from,
+    written,
+)
 from feitian_sim.kernel.simulation import LATE, Simulation, less_collection, no_collection
-from feitian_sim.kernel.stalled import Stalled, silent_since_s
-from feitian_sim.kernel.tables import FactTables
 from feitian_sim.kernel.timer import Timer
-from feitian_sim.kernel.unfinished import LoadClosed, LoadComplete, Unfinished
+from feitian_sim.kernel.tracing.event_trace import EventRecorder
 from feitian_sim.kernel.units import (
     DAY,
     GIB,

@@ -18,10 +18,10 @@ import numpy.typing as npt
 from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, PlainSerializer, Tag, model_validator
 
 from feitian_sim.kernel import portable_math
-from feitian_sim.kernel.config_types import Duration, Frequency, Size, StrictModel
-from feitian_sim.kernel.merge import OneValue
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.random_streams import Stream
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import Duration, Frequency, Size, StrictModel
 from feitian_sim.kernel.units import SECOND
 
 FloatArray = npt.NDArray[np.float64]

@@ -44,8 +44,8 @@ def fact(
 
     A ``detail`` fact is too frequent to store: it is built only for subscribers of exactly this kind.
 
-    For ``feitian why`` (:mod:`.causes`): ``due_to`` is a format string that names the state that caused the fact, such as
-    ``"silence of {item.server}"``. ``is_root`` marks a root cause, at which a causal chain ends.
+    For ``feitian why`` (:mod:`.tracing.causes`): ``due_to`` is a format string that names the state that caused the fact,
+    such as ``"silence of {item.server}"``. ``is_root`` marks a root cause, at which a causal chain ends.
     """
     assert not (canonical and detail), f"{kind}: what the digest is made of is kept"
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 
 _DIGITS = 3
 #: Numbers from this one up are written with a power of ten.

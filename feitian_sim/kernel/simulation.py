@@ -22,15 +22,15 @@ from simpy.events import NORMAL, URGENT, Event, EventPriority
 
 from feitian_sim.kernel.components import ACTIVE_SIMULATION, PluginState
 from feitian_sim.kernel.errors import ScenarioError
-from feitian_sim.kernel.event_names import event_name
 from feitian_sim.kernel.event_queue import EventQueue
-from feitian_sim.kernel.event_trace import EventHash, EventRecorder, Note
 from feitian_sim.kernel.facts import Fact, FactBus, fact
+from feitian_sim.kernel.measures.unfinished import UnfinishedWork
 from feitian_sim.kernel.owner import Owner
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.random_tie_queue import TieQueue
 from feitian_sim.kernel.timer import Timer
-from feitian_sim.kernel.unfinished import UnfinishedWork
+from feitian_sim.kernel.tracing.event_names import event_name
+from feitian_sim.kernel.tracing.event_trace import EventHash, EventRecorder, Note
 from feitian_sim.kernel.units import format_duration
 
 _Fields = ParamSpec("_Fields")
@@ -83,7 +83,7 @@ class Simulation(simpy.Environment):
     #: The present instant, nanoseconds since the start. An attribute, not a property as in SimPy, because models read it
     #: about four times in each event.
     now: int = 0
-    #: The present step, where causes are recorded (:mod:`.causes`); elsewhere always 0.
+    #: The present step, where causes are recorded (:mod:`.tracing.causes`); elsewhere always 0.
     cause: int = 0
     #: The present time as the key of an entry of normal priority, -8 * now; other keys are computed from it.
     _base: int
@@ -466,7 +466,7 @@ class Simulation(simpy.Environment):
         if self.facts.wants(fact_class):  # type: ignore[arg-type]
             self.emit(fact_class(*args, **fields))
 
-    # --- causes: these do nothing in a run that does not record them (:mod:`.causes`) ----------------
+    # --- causes: these do nothing in a run that does not record them (:mod:`.tracing.causes`) ----------------
 
     def continuation(self, callback: C) -> C:
         """Wrap the callback so that causal tracing attributes it to the current event, whoever calls it."""

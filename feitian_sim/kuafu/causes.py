@@ -1,9 +1,9 @@
-"""Finds the causes of unanswered calls in runs that record causes (:mod:`feitian_sim.kernel.causes`).
+"""Finds the causes of unanswered calls in runs that record causes (:mod:`feitian_sim.kernel.tracing.causes`).
 
 An expired deadline is not a cause; the cause is whatever prevented the reply. These subclasses record when each call was
 sent, arrived and was answered. A call that ends without a reply is attributed to an active fault of the server or the
-network path. If there is no such fault, the server was still busy, and :mod:`feitian_sim.kernel.cause_chain` finds the
-work that occupied it. Other runs do not use these classes and have no overhead.
+network path. If there is no such fault, the server was still busy, and :mod:`feitian_sim.kernel.tracing.cause_chain`
+finds the work that occupied it. Other runs do not use these classes and have no overhead.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel.causes import NO_ANSWER, CausalSimulation
+from feitian_sim.kernel.tracing.causes import NO_ANSWER, CausalSimulation
 from feitian_sim.kuafu.call import CallError, Envelope, Once, PendingCall, Request
 from feitian_sim.kuafu.connection import ConnectionEnd
 from feitian_sim.kuafu.endpoint import Endpoint

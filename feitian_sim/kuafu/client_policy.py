@@ -23,9 +23,9 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Ratio, Stream, StrictModel, written
-from feitian_sim.kernel.config_types import WithOwnPolicy
-from feitian_sim.kernel.knobs import GivingUp, OneOf, Times
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.knobs import GivingUp, OneOf, Times
+from feitian_sim.kernel.settings.marks import Recovery
+from feitian_sim.kernel.settings.types import WithOwnPolicy
 
 Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 

@@ -8,8 +8,8 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import IfDefault, Interval, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import IfDefault, Interval, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -121,7 +121,7 @@ class KuafuConfig(StrictModel):
         return self
 
     def derive_defaults(self, cluster: ClusterConfig) -> dict[str, object]:
-        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        """See :mod:`feitian_sim.kernel.settings.marks`."""
         counts = {self.count_threads(kind.machine.cores, kind.machine.disk_count) for kind in cluster.inventory.kinds}
         return {"threads": counts.pop()} if len(counts) == 1 and self.threads_per_disk is None else {}
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Metric, Tables, largest, ratio
+from feitian_sim.kernel.measures.metric import Metric, Tables, largest, ratio
 
 _METHOD = "kuafu.method"
 _CONNECTIONS = ("kuafu.connections", "kuafu.connections_counted")

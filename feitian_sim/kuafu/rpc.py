@@ -10,7 +10,7 @@ from feitian_sim.hardware import Daemon, DataCenter, Flow, Machine
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Owner, SimulatedError, Simulation, Unfinished, noop
-from feitian_sim.kernel.causes import CausalSimulation
+from feitian_sim.kernel.tracing.causes import CausalSimulation
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.call import CallError, Envelope, ErrorKind, PendingCall, Request, Response
 from feitian_sim.kuafu.call_trace import CallTracingEndpoint

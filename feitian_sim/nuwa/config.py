@@ -9,8 +9,8 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import Cost, OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
 
 

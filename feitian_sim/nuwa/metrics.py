@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.columns import among, peek, select
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, find_loads, per_active_s, request_latencies
+from feitian_sim.kernel.measures.columns import among, peek, select
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, find_loads, per_active_s, request_latencies
 from feitian_sim.nuwa.facts import STATE_ERRORS
 
 _OPERATION = "nuwa.operation"

@@ -17,9 +17,9 @@ if TYPE_CHECKING:
     from feitian_sim.fuxi import trace_facts as fuxi_trace_facts
     from feitian_sim.hardware import facts as hardware_facts
     from feitian_sim.operations import facts
-    from feitian_sim.pangu import facts as pangu_facts
-    from feitian_sim.pangu import move_facts as pangu_move_facts
-    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.pangu.facts import core as pangu_facts
+    from feitian_sim.pangu.facts import moves as pangu_move_facts
+    from feitian_sim.pangu.facts import trace as pangu_trace_facts
 
 _CHUNK_SERVER = "pangu.chunkserver"
 _TUBO = "fuxi.tubo"

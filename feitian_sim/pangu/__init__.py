@@ -24,15 +24,15 @@ opens a write session at the primary, pushes the bytes through all replicas as o
 replica fails or is slow, the log continues in a new chunk. Another client can take the log over: the master first seals
 it, so that the old writer can add nothing (:mod:`.master.log_requests`).
 
-*Random access files.* They consist of blocks that can be overwritten, each with a checksum of its own (:mod:`.blocks`).
-One client at a time has such a file. It sends its writes to all replicas, and remembers them until they are flushed
-(:mod:`.client.block_file`, :mod:`.client.block_chunk`, :mod:`.chunkserver.block_replicas`). When a replica fails, the
-chunk continues without it, and a new replica takes writes while the older blocks are copied to it
+*Random access files.* They consist of blocks that can be overwritten, each with a checksum of its own
+(:mod:`.content.blocks`). One client at a time has such a file. It sends its writes to all replicas, and remembers them
+until they are flushed (:mod:`.client.block_file`, :mod:`.client.block_chunk`, :mod:`.chunkserver.block_replicas`). When a
+replica fails, the chunk continues without it, and a new replica takes writes while the older blocks are copied to it
 (:mod:`.master.block_requests`).
 
 *Reading.* The client reads the best replica of the right version (:mod:`.client.chunk_reader`). The bytes are
-checked by CRC-32C where they lie and where they arrive (:mod:`.content`). A damaged replica is reported, dropped and
-replaced. A client may also read records, each with the value that was written (``read_records``).
+checked by CRC-32C where they lie and where they arrive (:mod:`.content.extents`). A damaged replica is reported, dropped
+and replaced. A client may also read records, each with the value that was written (``read_records``).
 
 *Files.* Beside writing and reading, clients rename, truncate, snapshot and delete files, and open one to write to it
 alone (:mod:`.master.file_requests`). For these the master first ends the lease on the file's last chunk. A deleted file
@@ -47,7 +47,7 @@ Its chunks wait for repair, those with the fewest copies first, and are cloned w
 a chunk with one replica (:mod:`.master.stripe_table`). The dataset is coded from the start. What clients write is
 replicated, and is coded some time after it is sealed (:mod:`.master.coding`, :mod:`.chunkserver.stripe_coding`); random
 access files stay replicated. A missing piece is decoded from others, by repair and by a client that wants it
-(:mod:`.client.degraded_reads`, :mod:`.stripe_content`).
+(:mod:`.client.degraded_reads`, :mod:`.content.stripes`).
 
 *Growth, shrinking, balance.* The operator adds, drains and decommissions servers (:mod:`.operator`); the master's log
 records which servers belong to the cell (:mod:`.master.membership`). Replicas leave servers that are drained

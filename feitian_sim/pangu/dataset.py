@@ -14,7 +14,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.columns import Column, compact, counted, narrowest
-from feitian_sim.pangu.config import DatasetConfig, PanguConfig
+from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.computed import place_by_hash
 from feitian_sim.pangu.placement.disks import disks_by_rank

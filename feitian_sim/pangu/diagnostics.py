@@ -9,10 +9,10 @@ from itertools import islice
 import numpy as np
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, create_warning
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, create_warning
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_seconds
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.limitations import LIMITATIONS
 from feitian_sim.pangu.metrics.moves import find_blocked_drains
 from feitian_sim.runtime.health import LOSS_WEIGHT, UNREADABLE_WEIGHT, diagnose_loss

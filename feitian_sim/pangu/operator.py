@@ -14,7 +14,8 @@ from functools import partial
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import HOUR, ScenarioError, Simulation, noop
 from feitian_sim.kuafu import CallError, Endpoint
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.moves import OperationRejected, ServerDrained
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.messages.master import (
     AwaitRetirement,
@@ -24,7 +25,6 @@ from feitian_sim.pangu.messages.master import (
     MembershipChanged,
     SetReplicas,
 )
-from feitian_sim.pangu.move_facts import OperationRejected, ServerDrained
 from feitian_sim.runtime.command_facts import CommandIssued
 from feitian_sim.runtime.command_queue import CommandQueue
 from feitian_sim.runtime.leader_finder import LeaderFinder

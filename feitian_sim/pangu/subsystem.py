@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.pangu.batched import metrics as batched_metrics
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
 from feitian_sim.pangu.loads.block_trace_config import BlockTraceLoad
 from feitian_sim.pangu.loads.config import AppendLoad, FileHistoryLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
@@ -18,10 +18,10 @@ from feitian_sim.pangu.metrics import core as metrics
 from feitian_sim.pangu.metrics import moves as move_metrics
 from feitian_sim.pangu.metrics import stripes as stripe_metrics
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
+from feitian_sim.pangu.reads.replica_selection import SELECTORS, ReplicaSelector
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer
+from feitian_sim.pangu.recovery.repair_plan import REPAIR_PLANS, RepairPlan
 from feitian_sim.pangu.redundancy import ErasureCode
-from feitian_sim.pangu.repair_plan import REPAIR_PLANS, RepairPlan
-from feitian_sim.pangu.replica_selection import SELECTORS, ReplicaSelector
 from feitian_sim.pangu.survey import metrics as survey_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.failure_detector import DETECTORS, DetectionPolicy
@@ -56,8 +56,8 @@ PANGU = Subsystem(
     name="pangu",
     config=PanguConfig,
     description="The distributed file system.",
-    lint="feitian_sim.pangu.lint:ERRORS",
-    warnings="feitian_sim.pangu.lint:WARNINGS",
+    lint="feitian_sim.pangu.lint.rules:ERRORS",
+    warnings="feitian_sim.pangu.lint.rules:WARNINGS",
     title="Pangu (storage)",
     build=_build,
     invariants="feitian_sim.pangu.invariants:invariants",
@@ -86,7 +86,7 @@ PANGU = Subsystem(
         *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
         *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
     ),
-    error_codes_in="feitian_sim.pangu.error_codes:error_codes_in",
+    error_codes_in="feitian_sim.pangu.messages.error_codes:error_codes_in",
     parameters=("repair", "drain", "scrub", "request"),
     numbers=(
         Number(

@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine, TrafficClass
 from feitian_sim.kernel import Owner, ScenarioError, SimulatedError, Simulation
-from feitian_sim.kernel.config_types import policy_from
+from feitian_sim.kernel.settings.types import policy_from
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu import dataset as datasets
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
@@ -23,8 +23,9 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.progress import ProgressMeter
 from feitian_sim.pangu.columns import Column, constant, counted, picked
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import Extent, dataset_extents
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import Extent, dataset_extents
+from feitian_sim.pangu.facts.trace import DrainStatus
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.namespace import dataset_path
 from feitian_sim.pangu.master.replicated_state import MasterState
@@ -48,15 +49,14 @@ from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Servers
 from feitian_sim.pangu.placement.spread import home_policies, with_spread
+from feitian_sim.pangu.reads.replica_selection import SELECTORS, PrimaryFirst, create_sender
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.pangu.rebalance.remapping import Remapping
+from feitian_sim.pangu.recovery.repair_plan import DirectRepair, RepairPlan
 from feitian_sim.pangu.redundancy import Replication
-from feitian_sim.pangu.repair_plan import DirectRepair, RepairPlan
-from feitian_sim.pangu.replica_selection import SELECTORS, PrimaryFirst, create_sender
 from feitian_sim.pangu.scrub_load import charge_scrubbing
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.survey import survey
-from feitian_sim.pangu.trace_facts import DrainStatus
 from feitian_sim.paxos import Quorums
 from feitian_sim.replog import Group
 from feitian_sim.runtime.cell_context import CellContext

@@ -7,8 +7,8 @@ from typing import Annotated, Any
 from pydantic import Field, TypeAdapter, ValidationError, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import IfDefault, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.knobs import IfDefault, OneOf, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts
 
 #: The times that default to ``election_timeout``, divided by these numbers.
 _DIVISORS = (("heartbeat", 4), ("election_spread", 2), ("lease", 1))

@@ -7,8 +7,8 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
-from feitian_sim.kernel.knobs import Cost, OneOf
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.settings.knobs import Cost, OneOf
+from feitian_sim.kernel.settings.marks import Acts, Basis
 from feitian_sim.paxos import PaxosConfig
 
 

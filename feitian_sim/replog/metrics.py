@@ -6,8 +6,8 @@ import math
 
 import numpy as np
 
-from feitian_sim.kernel.intervals import Interval
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted, rows
+from feitian_sim.kernel.measures.intervals import Interval
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, lasted, rows
 
 
 def elections(tables: Tables) -> Measured:

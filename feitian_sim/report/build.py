@@ -13,8 +13,8 @@ from feitian_sim.experiments.results.confinement import check_tree
 from feitian_sim.experiments.results.manifest import Setup
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity
-from feitian_sim.kernel.metric import without_kind
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
+from feitian_sim.kernel.measures.metric import without_kind
 from feitian_sim.report.evidence import describe_evidence
 from feitian_sim.report.model import Listing, Priority, Report, Row, Section, Table, list_metrics
 

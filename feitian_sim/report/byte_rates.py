@@ -10,8 +10,8 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.columns import blocks, peek
-from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.columns import blocks, peek
+from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.report.series import Floats, held, window_of
 
 

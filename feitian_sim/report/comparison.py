@@ -18,7 +18,7 @@ from matplotlib.ticker import NullFormatter
 
 from feitian_sim.experiments.studies.study import Point, is_condition_axis
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures import detection

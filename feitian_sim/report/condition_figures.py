@@ -10,9 +10,9 @@ import numpy as np
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.phrases import capitalize
-from feitian_sim.kernel.shortfall import find_shortfall
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.phrases import capitalize
+from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.axis_units import PERCENT, run_time, scale_of
 from feitian_sim.report.comparison import Compared
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count

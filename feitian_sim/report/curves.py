@@ -11,10 +11,10 @@ import numpy as np
 
 from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
-from feitian_sim.kernel.columns import select
-from feitian_sim.kernel.request_bins import binned_kinds
-from feitian_sim.kernel.shortfall import find_shortfall, read_shortfalls
-from feitian_sim.kernel.tables import Column
+from feitian_sim.kernel.measures.columns import select
+from feitian_sim.kernel.measures.request_bins import binned_kinds
+from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
+from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report import series
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate
 from feitian_sim.report.latency_samples import LatencySample, trace_percentile

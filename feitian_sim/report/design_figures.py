@@ -12,8 +12,8 @@ from matplotlib.ticker import NullFormatter
 from feitian_sim.experiments.assessment.model import Missing, UnitLoss
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.axis_units import Scale, amount, run_time
 from feitian_sim.report.design_rows import name_incident
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, draw_named

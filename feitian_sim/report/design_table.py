@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from feitian_sim.experiments.assessment.model import Missing, RepairOutcome, Risk, Room, UnitLoss
 from feitian_sim.experiments.assessment.rows import describe_consequence
 from feitian_sim.experiments.assessment.table import Column, DesignTable
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import capitalize, format_list, join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row
-from feitian_sim.kernel.phrases import capitalize, format_list, join_words
 from feitian_sim.report.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
 from feitian_sim.report.model import Priority, Row, Section, Table
 

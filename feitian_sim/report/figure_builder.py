@@ -39,7 +39,7 @@ from matplotlib.ticker import (
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import Column
+from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import CHOSEN_WINDOW_S, Scale
 from feitian_sim.report.series import Series

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from feitian_sim.kernel.columns import blocks
-from feitian_sim.kernel.metric import Column, Floats
+from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.metric import Column, Floats
 from feitian_sim.report.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
 
 if TYPE_CHECKING:

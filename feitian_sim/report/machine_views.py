@@ -15,7 +15,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.answer.triggers import fault_windows
-from feitian_sim.kernel.tables import Column
+from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.series import Floats, natural_order
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
 

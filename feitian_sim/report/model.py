@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import TYPE_CHECKING, Literal
 
-from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
 
 if TYPE_CHECKING:
     from feitian_sim.report.gallery import Gallery

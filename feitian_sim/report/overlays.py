@@ -16,8 +16,8 @@ import numpy as np
 from matplotlib.lines import Line2D
 
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.metric import Column
-from feitian_sim.kernel.plugin_metrics import describe_plugin_metric
+from feitian_sim.kernel.measures.metric import Column
+from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
 from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, Scale, latency, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.latency_samples import FAILURES_NOTE

@@ -24,7 +24,7 @@ from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
 from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import SECOND, EnvironmentFailure, Unfinished
-from feitian_sim.kernel.incident import Period, Trigger
+from feitian_sim.kernel.measures.incident import Period, Trigger
 from feitian_sim.report.curves import curves_of
 from feitian_sim.report.run_data import read_timeline
 from feitian_sim.report.stored_run import StoredRun, is_routine

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.series import Floats
 
 

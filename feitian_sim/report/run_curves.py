@@ -13,10 +13,10 @@ from feitian_sim.experiments.answer.requests import collect_loads, measure_after
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel.incident import Trigger
-from feitian_sim.kernel.metric import Column, Durations, Tables, rows
-from feitian_sim.kernel.plugin_metrics import PluginSample
-from feitian_sim.kernel.request_bins import BIN_SUFFIX, with_bins
+from feitian_sim.kernel.measures.incident import Trigger
+from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
+from feitian_sim.kernel.measures.plugin_metrics import PluginSample
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.report.axis_units import round_window_s
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate, operation_rate
 from feitian_sim.report.latency_samples import LatencySample, trace_percentile

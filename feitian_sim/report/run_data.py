@@ -21,9 +21,9 @@ from feitian_sim.experiments.results.confinement import check_tree, confined
 from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
 from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.incident import Timeline
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import read_shortfalls
+from feitian_sim.kernel.measures.incident import Timeline
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import read_shortfalls
 from feitian_sim.kernel.units import SECOND, parse_duration
 
 

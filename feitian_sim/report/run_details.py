@@ -8,7 +8,7 @@ from operator import attrgetter
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
 from feitian_sim.report.model import Priority, Row, Section, Table
 from feitian_sim.report.run_data import Quantity, RunData

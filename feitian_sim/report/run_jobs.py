@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 
 from feitian_sim.experiments.results.job_times import PHASES, JobTimes, PartTimes
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import choose_scale, format_seconds
 from feitian_sim.report.model import Priority, Row, Table
 

@@ -10,10 +10,10 @@ from feitian_sim.experiments.answer.withheld import MOVE_TIMES
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.rollout_history import RolloutHistory, rollouts_of
 from feitian_sim.experiments.results.utilisation import read_utilisation
-from feitian_sim.kernel.incident import Effect
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.incident import Effect
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
-from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.model import Text
 
 _AT_RISK = "pangu.time_at_risk_s"

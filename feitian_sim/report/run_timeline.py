@@ -7,8 +7,8 @@ from math import fsum
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.text import get_system_name, get_system_title
-from feitian_sim.kernel.incident import Period, Trigger
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.incident import Period, Trigger
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_number, format_row, format_seconds
 from feitian_sim.report.model import Priority, Row, Table
 

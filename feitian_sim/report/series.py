@@ -16,7 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE
-from feitian_sim.kernel.metric import Column, Durations
+from feitian_sim.kernel.measures.metric import Column, Durations
 
 Floats = npt.NDArray[np.float64]
 #: Standard errors on each side of a band of sampling error.

@@ -12,8 +12,8 @@ import numpy as np
 
 from feitian_sim.experiments.answer.requests import find_distribution
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.metric import Durations, Metric
-from feitian_sim.kernel.shortfall import find_shortfall
+from feitian_sim.kernel.measures.metric import Durations, Metric
+from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.axis_units import LOG_RANGE, PERCENT, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Layout, Omitted
 from feitian_sim.report.overlays import with_few_variants

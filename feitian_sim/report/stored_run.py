@@ -16,9 +16,9 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.tables import Column, read_columns
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.tables import Column, read_columns
 from feitian_sim.report.series import natural_order
 
 _AGAIN = "run the scenario again"

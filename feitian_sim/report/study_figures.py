@@ -10,7 +10,7 @@ from feitian_sim.experiments.answer.withheld import LATENCIES, REPAIR_TIMES, THR
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
 from feitian_sim.report import comparison, condition_figures, overlays, scaling, shown_distributions, sweep_figure
 from feitian_sim.report.figure_builder import Drawing, Layout, Omitted, draw_named
 from feitian_sim.report.gallery import Gallery

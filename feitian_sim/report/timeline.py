@@ -19,7 +19,7 @@ from matplotlib.ticker import MaxNLocator
 from matplotlib.transforms import ScaledTranslation, Transform
 
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
-from feitian_sim.kernel.incident import Timeline, Trigger
+from feitian_sim.kernel.measures.incident import Timeline, Trigger
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import MARK_ROW_POINTS, FigureBuilder
 from feitian_sim.report.run_data import RunData

@@ -14,9 +14,9 @@ from feitian_sim.experiments.studies.labels import choose_detail, describe_value
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
 from feitian_sim.experiments.studies.study import Point, create_points
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.incident import Timeline, divide
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import Shortfall
+from feitian_sim.kernel.measures.incident import Timeline, divide
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import CHOSEN_WINDOW_S, Scale
 from feitian_sim.report.run_curves import RunCurves, open_run, read_run

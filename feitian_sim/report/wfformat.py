@@ -18,7 +18,7 @@ import numpy as np
 
 from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, tasks_of
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import natural_order

@@ -20,8 +20,8 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
+from feitian_sim.kernel.settings.types import Duration, StrictModel, WithOwnPolicy, written
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 

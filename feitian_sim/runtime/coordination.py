@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.incident import Effect, join_periods
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.incident import Effect, join_periods
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from types import SimpleNamespace
 
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import counted, format_quantity, format_seconds
-from feitian_sim.kernel.phrases import format_list
 
 
 @dataclass(frozen=True, slots=True)

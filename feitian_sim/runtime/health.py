@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.kernel import SECOND, Stalled
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_degraded, create_warning
 from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import Subsystem, every_server

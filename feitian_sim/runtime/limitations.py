@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from fnmatch import translate
 from functools import cache
 
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 #: A resource counts as busy above the first utilisation, and as saturated above the second.

@@ -12,11 +12,11 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, select
-from feitian_sim.kernel.intervals import longest_pause
-from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.kernel.request_latency import dropped_in_flight, loads_of
-from feitian_sim.kernel.shortfall import mark_shortened
+from feitian_sim.kernel.measures.columns import Columns, among, blocks, peek, row_count, select
+from feitian_sim.kernel.measures.intervals import longest_pause
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Tables, rows
+from feitian_sim.kernel.measures.request_latency import dropped_in_flight, loads_of
+from feitian_sim.kernel.measures.shortfall import mark_shortened
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from feitian_sim.hardware.facts import Metered
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 
 _Config = TypeVar("_Config")
 

@@ -11,9 +11,9 @@ from typing import Any, Generic, TypeVar
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.config_types import parsed_default
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.problem import Problem
+from feitian_sim.kernel.settings.types import parsed_default
 from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
 
 _Context = TypeVar("_Context")

@@ -11,10 +11,16 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.columns import peek
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats, Metric, Tables, ratio, rows
-from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import find_active_periods, find_load_periods, per_active_s, per_s_of, sum_within
+from feitian_sim.kernel.measures.columns import peek
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Floats, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.request_latency import (
+    find_active_periods,
+    find_load_periods,
+    per_active_s,
+    per_s_of,
+    sum_within,
+)
 from feitian_sim.runtime.load_requests import Collector, LoadRequests
 
 _TRIGGER, _TOTALS = "workloads.trigger", "kuafu.service_totals"

@@ -8,8 +8,8 @@ from pydantic import Field, StringConstraints
 
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.merge import merge
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.marks import Acts, Recovery
+from feitian_sim.kernel.settings.merge import merge
 
 Model = TypeVar("Model", bound=StrictModel)
 #: Numbers with dots, by which versions are compared: 1.10 is newer than 1.9.

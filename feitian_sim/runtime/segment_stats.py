@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from feitian_sim.kernel.columns import blocks
-from feitian_sim.kernel.incident import Segment
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats
+from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.incident import Segment
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Floats
 from feitian_sim.runtime.load_requests import LoadRequests
 
 

@@ -17,7 +17,7 @@ from pydantic import BaseModel
 
 from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.hardware.server_placement import place_leader_first, spread_over_racks
-from feitian_sim.kernel.metric import Metric
+from feitian_sim.kernel.measures.metric import Metric
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
@@ -264,12 +264,12 @@ class Subsystem:
     #: Called with its cell; returns the counts of what its clients hold, by a name that ``check.limits`` can have.
     cost: Reference = lambda cell: {}
     #: Called with a :class:`~feitian_sim.runtime.measured_run.MeasuredRun`; yields a
-    #: :class:`~feitian_sim.kernel.diagnostic.Diagnostic` for lost data, stalled work, limitations and the like.
+    #: :class:`~feitian_sim.kernel.measures.diagnostic.Diagnostic` for lost data, stalled work, limitations and the like.
     diagnose: Reference = lambda run: ()
     #: The metrics that measure what the summary's table of loads shows for its loads, as shell patterns separated by
     #: spaces. A limitation of one of them is noted below that table.
     load_metrics: str = ""
-    #: Yields each :class:`~feitian_sim.kernel.incident.Period` of the system, from the tables of a finished run.
+    #: Yields each :class:`~feitian_sim.kernel.measures.incident.Period` of the system, from the tables of a finished run.
     periods: Reference = lambda tables: ()
     #: Yields what it decided, from the tables of a finished run: an :class:`~feitian_sim.runtime.decisions.Action` for
     #: the timeline, or a sentence without a final period for the details. Many events of one kind share one.

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.columns import select
-from feitian_sim.kernel.metric import Column, Tables
+from feitian_sim.kernel.measures.columns import select
+from feitian_sim.kernel.measures.metric import Column, Tables
 
 FAULT_STARTED = "faults.started"
 OPERATION_REQUESTED = "operations.requested"

@@ -14,8 +14,8 @@ from itertools import islice
 
 import numpy as np
 
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import Measured, Tables, ratio
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import Measured, Tables, ratio
 from feitian_sim.runtime.limitations import Limitation
 from feitian_sim.runtime.measured_run import MeasuredRun
 

@@ -10,13 +10,13 @@ A file goes through these steps:
 3. :mod:`.partial_scenario` keeps the valid parts of a scenario with errors, so that all problems are reported at once.
 
 4. :mod:`.lint` applies the rules that span several systems, and the rules that each subsystem declares in its
-   ``lint.py``. :mod:`.custom_parts` checks the user's classes (``file.py:Class``).
+   ``lint.py``. :mod:`.plugins.custom_parts` checks the user's classes (``file.py:Class``).
 
 5. :mod:`.platform` builds a :class:`Platform` from the result of :func:`load`.
 
-In addition, :mod:`.resolved` writes out the full scenario and identifies it by a hash, :mod:`.schema` provides the schema
-for editors, :mod:`.explain` documents keys for users, :mod:`.expectations` determines the exit code, and :mod:`.metrics`
-is the library of all metrics.
+In addition, :mod:`.resolved` writes out the full scenario and identifies it by a hash, :mod:`.reference.schema` provides
+the schema for editors, :mod:`.reference.explain` documents keys for users, :mod:`.expectations` determines the exit code,
+and :mod:`.metrics` is the library of all metrics.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.expectations import Expectation, Outcome, parse_expectation
-from feitian_sim.scenario.explain import explain, keys
 from feitian_sim.scenario.load import Loaded, load, load_text
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.schema import scenario_schema
+from feitian_sim.scenario.reference.explain import explain, keys
+from feitian_sim.scenario.reference.schema import scenario_schema
 
 if TYPE_CHECKING:
     from feitian_sim.scenario.platform.wiring import Platform, RunResult, build

@@ -10,7 +10,7 @@ from feitian_sim.kernel import policy_from
 from feitian_sim.scenario.model import Scenario
 
 if TYPE_CHECKING:
-    from feitian_sim.scenario.custom_parts import OwnPart
+    from feitian_sim.scenario.plugins.custom_parts import OwnPart
 
 
 def create_policy(scenario: Scenario, parts: Iterable[OwnPart], key: str) -> Any:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.pangu.config import DatasetConfig
+from feitian_sim.pangu.config.cell import DatasetConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario

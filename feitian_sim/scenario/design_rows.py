@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from feitian_sim.kernel.metric import Direction
+from feitian_sim.kernel.measures.metric import Direction
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.renamed import renamed_metric
 

@@ -16,7 +16,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from feitian_sim.kernel.metric import upper_bound
+from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import MetricTable

@@ -20,8 +20,8 @@ from feitian_sim.faults.kinds.power import RackPowerLoss
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import SECOND, ScenarioError, Stream
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.distributions import Constant, Distribution, Exponential
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, middles
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.model import Scenario

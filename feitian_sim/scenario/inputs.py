@@ -1,7 +1,7 @@
 """Hashes the input files of a scenario, which together with the scenario's text determine its results.
 
 The inputs are user-defined classes and the local modules that they import, traces of jobs, flows and failures, and job
-descriptions. Files that a user's class opens by itself are not included; see :mod:`.plugin_inputs`.
+descriptions. Files that a user's class opens by itself are not included; see :mod:`.plugins.inputs`.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from pydantic import BaseModel
 
 from feitian_sim.faults.traces.formats import resolved
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
-from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.plugins import imported_beside
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
+from feitian_sim.scenario.plugins.loader import imported_beside
 
 _READ_AT_ONCE_BYTES = 1 << 20
 #: The keys whose text is the name of a data file.

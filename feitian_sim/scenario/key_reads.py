@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.config_types import StrictModel
+from feitian_sim.kernel.settings.types import StrictModel
 
 #: Parts of the names of modules that only validate, lint or serialise a scenario, or note its limitations.
 _NO_EFFECT = frozenset(("pydantic", "lint", "option_lint", "limitations"))

@@ -7,8 +7,8 @@ from typing import Any
 from pydantic import ValidationError
 
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.value_errors import format_value_error
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.kernel.settings.value_errors import format_value_error
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import machines_added_later

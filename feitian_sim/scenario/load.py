@@ -15,11 +15,11 @@ from pydantic import ValidationError
 from feitian_sim.hardware.added_machines import install_added
 from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.kernel.problem import DICT_NAME, Position, Problem
+from feitian_sim.kernel.settings.data_files import find_data_file
+from feitian_sim.pangu.config.listed_groups import read_listed_groups
 from feitian_sim.pangu.crush import map_file
-from feitian_sim.pangu.listed_groups import read_listed_groups
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.redundancy.custom import LoadedCode
@@ -27,13 +27,8 @@ from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.custom_classes import split_reference
 from feitian_sim.runtime.lint import ScenarioProblems, dotted, in_order
 from feitian_sim.runtime.subsystem import Subsystem
-from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
 from feitian_sim.scenario.chosen_policy import create_policy
-from feitian_sim.scenario.components import check_components, named_by_components
-from feitian_sim.scenario.custom_items import named_by_items
-from feitian_sim.scenario.custom_load_code import named_by_loads
-from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.dataset_size import with_dataset_size
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
 from feitian_sim.scenario.inputs import data_file_names, input_hashes
@@ -43,8 +38,13 @@ from feitian_sim.scenario.listed_fill import apply_listed_fill
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
-from feitian_sim.scenario.plugin_checks import list_likely_mistakes
-from feitian_sim.scenario.plugins import blaming, reload_classes
+from feitian_sim.scenario.plugins import custom_parts as own_parts
+from feitian_sim.scenario.plugins.checks import list_likely_mistakes
+from feitian_sim.scenario.plugins.components import check_components, named_by_components
+from feitian_sim.scenario.plugins.custom_items import named_by_items
+from feitian_sim.scenario.plugins.custom_load_code import named_by_loads
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
+from feitian_sim.scenario.plugins.loader import blaming, reload_classes
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.fragments import expand_fragments
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of

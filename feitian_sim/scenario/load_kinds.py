@@ -14,8 +14,8 @@ from pydantic import create_model
 
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.metrics import ATTACK_METRICS
-from feitian_sim.kernel.deferred import Deferred, placeholder
-from feitian_sim.kernel.metric import Metric
+from feitian_sim.kernel.measures.metric import Metric
+from feitian_sim.kernel.settings.deferred import Deferred, placeholder
 from feitian_sim.operations import maintenance_config
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.subsystems import SUBSYSTEMS

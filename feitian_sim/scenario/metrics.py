@@ -13,8 +13,8 @@ from functools import cache, cached_property
 from feitian_sim.faults import metrics as faults
 from feitian_sim.hardware import metrics as hardware
 from feitian_sim.hardware.bottleneck_metrics import utilization_metric
-from feitian_sim.kernel.metric import STATISTICS, Metric, kind_of, without_kind
-from feitian_sim.kernel.plugin_metrics import find_plugin_metric
+from feitian_sim.kernel.measures.metric import STATISTICS, Metric, kind_of, without_kind
+from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
 from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, resource_types

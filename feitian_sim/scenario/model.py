@@ -20,12 +20,12 @@ from feitian_sim.faults.config import FaultConfig
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Duration, StrictModel
-from feitian_sim.kernel.deferred import Deferred, placeholder
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.deferred import Deferred, placeholder
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
-from feitian_sim.pangu.config import PanguConfig, SurveyConfig
+from feitian_sim.pangu.config.cell import PanguConfig, SurveyConfig
 from feitian_sim.pangu.durability.config import DurabilityConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.coordination import NUWA

@@ -20,8 +20,8 @@ from pydantic_core import ErrorDetails
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.outages import can_lose_domain
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.problem import Problem
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.option_lint import models_in
@@ -33,7 +33,7 @@ from feitian_sim.scenario.source.validation_errors import odd_values, problems_o
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 if TYPE_CHECKING:
-    from feitian_sim.scenario.custom_parts import OwnPart
+    from feitian_sim.scenario.plugins.custom_parts import OwnPart
 
 _Config = TypeVar("_Config")
 

@@ -8,11 +8,11 @@ from typing import Any
 from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.value_errors import format_value_error
+from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.runtime.lint import KeyPath, suggestion
 from feitian_sim.runtime.subsystem import Choice
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.plugins import fields_of, is_reference
+from feitian_sim.scenario.plugins.loader import fields_of, is_reference
 from feitian_sim.scenario.renamed import POLICY_OPTIONS
 
 

@@ -18,9 +18,9 @@ from types import MappingProxyType
 import numpy as np
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import check_columns
-from feitian_sim.kernel.metric import Floats, Tables
-from feitian_sim.kernel.request_bins import with_bins
+from feitian_sim.kernel.measures.metric import Floats, Tables
+from feitian_sim.kernel.measures.request_bins import with_bins
+from feitian_sim.kernel.settings.data_files import check_columns
 
 #: The quantities of a timeline, with their units.
 UNITS: Mapping[str, str] = MappingProxyType(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from types import MappingProxyType
 
-from feitian_sim.kernel.metric import without_kind
+from feitian_sim.kernel.measures.metric import without_kind
 from feitian_sim.runtime.lint import suggestion
 
 #: Old key, under the current path of its section as ``feitian explain`` takes it -> new key.

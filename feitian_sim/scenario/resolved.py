@@ -20,8 +20,8 @@ from pydantic import BaseModel
 from ruamel.yaml import YAML
 
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.kernel.config_types import FileOrKeys
-from feitian_sim.kernel.merge import KIND, PRESET
+from feitian_sim.kernel.settings.merge import KIND, PRESET
+from feitian_sim.kernel.settings.types import FileOrKeys
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.overrides import format_replacement
 

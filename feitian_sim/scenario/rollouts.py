@@ -13,9 +13,9 @@ from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected, Role, deployment
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import building_order
-from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.quorums import tolerated_members
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
+from feitian_sim.scenario.plugins.quorums import tolerated_members
 from feitian_sim.scenario.roles import roles
 
 #: The index of the initial installation, which no command of the scenario requests.

@@ -16,8 +16,8 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.config_types import Ratio, StrictModel
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import Ratio, StrictModel
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.recordings import UNITS, read_recording, read_samples

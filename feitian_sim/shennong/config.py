@@ -8,8 +8,8 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
-from feitian_sim.kernel.knobs import Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import Interval, OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.shennong.rules import RuleConfig
 

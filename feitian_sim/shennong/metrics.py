@@ -16,7 +16,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Durations, Kinds, Metric, Tables, largest, ratio
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Metric, Tables, largest, ratio
 from feitian_sim.shennong.places import place_of
 from feitian_sim.shennong.truth import (
     GRACE_S,

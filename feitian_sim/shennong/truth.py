@@ -27,8 +27,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.shennong.metric_catalogue import METRICS
 from feitian_sim.shennong.places import are_two_disks, place_of, places_around
 

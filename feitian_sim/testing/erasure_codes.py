@@ -8,8 +8,8 @@ import numpy as np
 
 from feitian_sim.kernel import MIB, ScenarioError, Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.recovery.repair_plan import PieceRepair, RepairPlan, checked_trees
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
-from feitian_sim.pangu.repair_plan import PieceRepair, RepairPlan, checked_trees
 from feitian_sim.process_lock import exclusive
 
 #: Sets of losses that are tried, of each size.

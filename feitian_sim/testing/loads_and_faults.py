@@ -10,10 +10,10 @@ from feitian_sim.faults.custom import CustomFault
 from feitian_sim.faults.fault_context import FaultContext
 from feitian_sim.faults.timing import lasting_ns
 from feitian_sim.kernel import SECOND, Simulation, Stream
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.custom_items import instantiate
+from feitian_sim.scenario.plugins.custom_items import instantiate
 
 
 @exclusive()

@@ -6,7 +6,7 @@ from collections import deque
 from copy import deepcopy
 
 from feitian_sim.kernel import MILLISECOND, ScenarioError, Simulation
-from feitian_sim.pangu.replica_selection import Outcome, ReadResult, Replica, ReplicaSelector, order_servers
+from feitian_sim.pangu.reads.replica_selection import Outcome, ReadResult, Replica, ReplicaSelector, order_servers
 from feitian_sim.process_lock import exclusive
 
 _SERVERS = 12

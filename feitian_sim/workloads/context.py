@@ -10,7 +10,7 @@ from typing import Any, Protocol, TypeVar, runtime_checkable
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.location import Location, select_client_machines
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.workloads.paced_config import ShapedLoad

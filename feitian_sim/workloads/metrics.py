@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.columns import row_count
-from feitian_sim.kernel.metric import Measured, Metric, Tables, total
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.columns import row_count
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, total
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 
 _REQUEST = "workloads.request"
 _READ = "workloads.mix_read"

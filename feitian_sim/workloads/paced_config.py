@@ -15,7 +15,7 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig, StageConfig
 

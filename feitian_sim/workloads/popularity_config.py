@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Field
 
 from feitian_sim.kernel import StrictModel
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 
 
 class UniformPopularity(StrictModel, OneValue):

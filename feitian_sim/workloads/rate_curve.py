@@ -15,8 +15,8 @@ from itertools import accumulate, pairwise
 from pathlib import Path
 
 from feitian_sim.kernel import MILLISECOND, YEAR, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, open_text
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.settings.data_files import check_columns, open_text
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.workloads.paced_config import ShapedLoad
 

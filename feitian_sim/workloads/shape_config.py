@@ -10,7 +10,7 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
-from feitian_sim.kernel.config_types import FileOrKeys
+from feitian_sim.kernel.settings.types import FileOrKeys
 
 _FACTORS = "0.6 0.5 0.4 0.4 0.4 0.5 0.6 0.8 1 1.1 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.3 1.4 1.6 1.6 1.3 0.9"
 

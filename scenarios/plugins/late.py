@@ -4,7 +4,7 @@ import numpy as np
 
 from feitian_sim.fuxi.job.task_components import RunningInstance, Speculator
 from feitian_sim.kernel import SECOND, Duration
-from feitian_sim.kernel.plugin_metrics import record_metric
+from feitian_sim.kernel.measures.plugin_metrics import record_metric
 
 
 class Late(Speculator):

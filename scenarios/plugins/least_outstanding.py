@@ -7,7 +7,7 @@ from collections import Counter
 
 from pydantic import PrivateAttr
 
-from feitian_sim.pangu.replica_selection import ReplicaSelector
+from feitian_sim.pangu.reads.replica_selection import ReplicaSelector
 
 
 class LeastOutstanding(ReplicaSelector):

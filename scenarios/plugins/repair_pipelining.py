@@ -2,7 +2,7 @@
 
 from pydantic import Field
 
-from feitian_sim.pangu.repair_plan import TARGET, PieceRepair, RepairPlan
+from feitian_sim.pangu.recovery.repair_plan import TARGET, PieceRepair, RepairPlan
 
 
 class Pipelining(RepairPlan):

@@ -3,7 +3,7 @@
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Steps
-from feitian_sim.kernel.plugin_metrics import record_metric
+from feitian_sim.kernel.measures.plugin_metrics import record_metric
 from feitian_sim.operations.controller import Controller
 
 

@@ -24,11 +24,11 @@ from feitian_sim.fuxi.packages.pangu_source import package_path
 from feitian_sim.fuxi.service.facts import PartitionPreloaded, ServiceWanted
 from feitian_sim.hardware import facts as hardware
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.unfinished import Unfinished
+from feitian_sim.kernel.measures.unfinished import Unfinished
 from feitian_sim.nuwa.facts import MemberChangeStarted
-from feitian_sim.pangu import facts as pangu
-from feitian_sim.pangu import trace_facts as trace
-from feitian_sim.pangu.stripe_facts import PieceDropped, StripeStatus
+from feitian_sim.pangu.facts import core as pangu
+from feitian_sim.pangu.facts import trace
+from feitian_sim.pangu.facts.stripes import PieceDropped, StripeStatus
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
 from feitian_sim.scenario.invariants import invariants_for, known_invariants
 from feitian_sim.services.ace import facts as ace

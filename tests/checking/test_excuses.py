@@ -20,11 +20,11 @@ from feitian_sim.fuxi.service import partition_context, table_file
 from feitian_sim.fuxi.service.facts import PartitionLoaded, ServiceLease, ServiceWanted, TableWritten
 from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.facts import ChunkUnavailable, CorruptionFound
+from feitian_sim.pangu.facts.core import ChunkUnavailable, CorruptionFound
+from feitian_sim.pangu.facts.stripes import StripeStatus
+from feitian_sim.pangu.facts.trace import AcknowledgedLoss, DamageSurveyed, ReplicasVanished
 from feitian_sim.pangu.invariants.files import NothingAcknowledgedIsLost
 from feitian_sim.pangu.invariants.repairs import LostCopiesAreReplaced
-from feitian_sim.pangu.stripe_facts import StripeStatus
-from feitian_sim.pangu.trace_facts import AcknowledgedLoss, DamageSurveyed, ReplicasVanished
 from feitian_sim.replog.facts import GroupBootstrapped, MemberBlank
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
 from feitian_sim.scenario import load

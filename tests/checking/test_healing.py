@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError, noop
-from feitian_sim.kernel.diagnostic import create_degraded
+from feitian_sim.kernel.measures.diagnostic import create_degraded
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.replog.replicated_log import ReplicatedLog

@@ -9,9 +9,9 @@ import sys
 from feitian_sim.checking import protocols
 from feitian_sim.kernel import FactBus
 from feitian_sim.scenario import load
-from feitian_sim.scenario.glossary import fact_kinds, meanings
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.platform.wiring import checker_of
+from feitian_sim.scenario.reference.glossary import fact_kinds, meanings
 from tests.support.paths import REPOSITORY
 
 _NUWA = REPOSITORY / "scenarios" / "check" / "nuwa.yaml"

@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.knobs import Knobs
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import KIB, MILLISECOND, SECOND, Stream
-from feitian_sim.kernel.knobs import Cost, Interval, Knob, Scales, Threshold
+from feitian_sim.kernel.settings.knobs import Cost, Interval, Knob, Scales, Threshold
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.platform.wiring import Platform

@@ -12,8 +12,8 @@ from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.timeouts import TIMEOUTS_PER_RECOVERY, find_recovery_mark, find_waits
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import SECOND, Distribution, Duration
-from feitian_sim.kernel.config_types import parsed_default
-from feitian_sim.kernel.setting_marks import WaitsWith
+from feitian_sim.kernel.settings.marks import WaitsWith
+from feitian_sim.kernel.settings.types import parsed_default
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.scenario import Scenario, load_text

@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.simulation import EverythingEnds
-from feitian_sim.pangu.facts import MasterReady
+from feitian_sim.pangu.facts.core import MasterReady
 from feitian_sim.workloads.facts import Invoked, Returned
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.experiments.runs.executors import one_process, wait_for_any
-from feitian_sim.kernel.compiled import report_compilation
+from feitian_sim.kernel.jit.compiled import report_compilation
 
 NOTE = "once for this installation"
 

@@ -17,8 +17,8 @@ from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.rollout_history import RolloutHistory
-from feitian_sim.kernel.incident import Effect, Period, Timeline, Trigger, divide
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger, divide
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.model import Priority, Report, Text
 from feitian_sim.report.renderers.terminal import format_screen

@@ -12,7 +12,7 @@ from feitian_sim.dayu.gates import Soak
 from feitian_sim.dayu.messages import ProcessState
 from feitian_sim.fuxi.scheduler.machine_choice.policy import drawn_machine
 from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.scenario.load import load, load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 from feitian_sim.services.ace.config import ScaleConfig

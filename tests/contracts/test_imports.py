@@ -44,7 +44,7 @@ def test_experiments_has_no_cycle_of_imports(imports: list[tuple[str, str]]) -> 
 
 
 def test_invariants_share_no_code_with_what_they_check(imports: list[tuple[str, str]]) -> None:
-    allowed = re.compile(r"^(kernel|checking)\b|facts$|\binvariants\b")
+    allowed = re.compile(r"^(kernel|checking)\b|facts$|\.facts\.|\binvariants\b")
     assert not [
         (importer, imported)
         for importer, imported in imports

@@ -10,8 +10,8 @@ import pytest
 from pydantic import BaseModel
 
 import feitian_sim
-from feitian_sim.kernel.compiled import compiling
 from feitian_sim.kernel.distributions import Distribution
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.key_reads import recording
@@ -41,7 +41,7 @@ NOT_REACHED = {
     "hardware.config:ClusterConfig": "added costs machine_list",
     "hardware.config:MachineConfig": "gpu price_usd",
     "hardware.disk.models:DiskGroup": "raw_tb_usd",
-    "pangu.config:DatasetConfig": "fill filled_by",
+    "pangu.config.cell:DatasetConfig": "fill filled_by",
     "replog.config:ReplogConfig": "quorums",
     "scenario.model:Scenario": "baseline calibrated description durability expect expected_failures expected_warnings "
     "conditions variant_names variants "
@@ -59,9 +59,9 @@ NOT_REACHED = {
     "fuxi.job.description:TaskConfig": "checkpoint_cost restore_cost",
     "fuxi.scheduler.config:ScheduleConfig": "reclaim_every",
     "hardware.disk.models:DiskConfig": "reordering seek_percentiles",
-    "pangu.config:CodingConfig": "repair_plan stripe_unit",
-    "pangu.config:PanguConfig": "max_pieces request_budget share_layout",
-    "pangu.config:RepairConfig": "map_interval rack_needs_operator retry_after",
+    "pangu.config.cell:CodingConfig": "repair_plan stripe_unit",
+    "pangu.config.cell:PanguConfig": "max_pieces request_budget share_layout",
+    "pangu.config.cell:RepairConfig": "map_interval rack_needs_operator retry_after",
     "pangu.loads.config:FileHistoryLoad": "file_size",
     "pangu.loads.online_config:OnlineMix": "write_size",
     "runtime.admission:AdmissionConfig": "lifo_after",

@@ -12,8 +12,8 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.notes import list_load_values
-from feitian_sim.kernel.diagnostic import sort_diagnostics
-from feitian_sim.kernel.metric import STATISTICS, Tables
+from feitian_sim.kernel.measures.diagnostic import sort_diagnostics
+from feitian_sim.kernel.measures.metric import STATISTICS, Tables
 from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations, select_names
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import resolved
@@ -164,7 +164,8 @@ def test_no_note_or_warning_states_an_error_as_if_it_were_bounded():
     size = re.compile(r"\d|fold|twice|up to|at most|within")
     assert [limitation.note for limitation in LIMITATIONS if size.search(limitation.note)] == []
     bound = re.compile(r'(?m)^ *(?:\w+ = |yield |return )?f?"[^"\n]*(?:off by|up to|can be) \d+ ?(?:%|times).*')
-    files = [path for path in (REPOSITORY / "feitian_sim").rglob("*.py") if "config" not in path.name]
+    sources = (REPOSITORY / "feitian_sim").rglob("*.py")
+    files = [path for path in sources if "config" not in path.name and path.parent.name != "config"]
     assert [line for path in files for line in bound.findall(path.read_text(encoding="utf-8"))] == []
 
 

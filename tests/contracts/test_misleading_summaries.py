@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.checked import prepare
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.kernel.request_latency import loads_of
+from feitian_sim.kernel.measures.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.overload_metrics import recovery_of
 from feitian_sim.scenario import build, load_text

@@ -10,8 +10,8 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.fuxi import lint as fuxi_lint
-from feitian_sim.pangu import lint as pangu_lint
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint import rules as pangu_lint
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.batched_limits import left_out
 from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
@@ -39,7 +39,7 @@ ONLINE = "kind: online, clients: 1"
 JOB = "{name: j, tasks: {t: {instances: 1}}}"
 SERVICE = "{name: s, roles: {r: {instances: 1}}, partitions: {}}"
 PROGRAM = """
-from feitian_sim.pangu.replica_selection import ReplicaSelector
+from feitian_sim.pangu.reads.replica_selection import ReplicaSelector
 
 class First(ReplicaSelector):
     def order(self, replicas, now_ns, stream): return replicas

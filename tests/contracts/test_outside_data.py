@@ -13,7 +13,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import shipped_scenario
 from feitian_sim.faults.traces.formats import FORMATS
-from feitian_sim.kernel.datasets import Dataset, datasets, where_to_get
+from feitian_sim.kernel.settings.datasets import Dataset, datasets, where_to_get
 from feitian_sim.pangu.loads.online_config import MIXES
 from feitian_sim.scenario.load import data_dirs
 from tests.support.paths import REPOSITORY

@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import STATISTICS, AtLeast, Durations, Metric, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import STATISTICS, AtLeast, Durations, Metric, Tables, measure, upper_bound
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.trigger import trigger_facts

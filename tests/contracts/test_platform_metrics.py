@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.metric import AtLeast, Tables, measure
-from feitian_sim.kernel.tables import FactTables
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure
+from feitian_sim.kernel.measures.tables import FactTables
 from feitian_sim.replog import Vacancy
 from feitian_sim.replog.facts import LeaderAbsent
 from feitian_sim.scenario import build, load, load_text

@@ -17,7 +17,7 @@ from feitian_sim.experiments.settings import (
     read_preset_bases,
     scale_value,
 )
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.settings.marks import Acts, Basis
 from feitian_sim.scenario import load
 from feitian_sim.scenario.source.extends import PRESETS, read_extended
 from feitian_sim.scenario.source.overrides import key_path

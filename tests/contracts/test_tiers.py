@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from feitian_sim.kernel.compiled import compiled, compiling
+from feitian_sim.kernel.jit.compiled import compiled, compiling
 from tests.support.paths import TESTS
 from tests.tools import durations
 
@@ -45,7 +45,7 @@ def test_the_fast_tier_interprets_a_costly_loop_and_fails_if_compiling_is_forced
 
 @pytest.mark.fast
 def test_child_processes_of_the_fast_tier_never_compile() -> None:
-    code = "from feitian_sim.kernel.compiled import _process; print(_process.mode)"
+    code = "from feitian_sim.kernel.jit.compiled import _process; print(_process.mode)"
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "never\n"
 
 

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.glossary import meanings
+from feitian_sim.scenario.reference.glossary import meanings
 from tests.support.paths import REPOSITORY
 
 BASE = "name: a\nduration: 9s\ncluster: {racks: 4, machines_per_rack: 1}\npangu: {dataset: {bytes: 1GB}}\n"

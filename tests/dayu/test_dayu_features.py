@@ -14,7 +14,7 @@ from feitian_sim.dayu.wiring import DayuCell
 from feitian_sim.hardware.facts import MachineSwitchedOff
 from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.facts import ServerReplaced
-from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.facts.core import Operation
 from feitian_sim.pangu.wiring import PanguCell
 from tests.support.dayu.run import Run
 

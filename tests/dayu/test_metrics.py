@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.dayu.metrics import METRICS
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 
 
 def test_a_machine_that_has_not_returned_is_still_away() -> None:

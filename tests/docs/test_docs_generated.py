@@ -16,7 +16,7 @@ import feitian_sim
 from docs._generate.docstrings import render_object
 from docs._generate.markup import escaped
 from feitian_sim import testing
-from feitian_sim.scenario.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import scenario_schema
 from tests.support.doc_examples import blocks, commands, parse
 from tests.support.paths import REPOSITORY
 

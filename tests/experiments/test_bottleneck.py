@@ -9,15 +9,15 @@ import pytest
 
 from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.metric import measure
+from feitian_sim.kernel.measures.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
-from feitian_sim.pangu.repair_limits import LIMITS
+from feitian_sim.pangu.recovery.repair_limits import LIMITS
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.subsystem import resource_types
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.explain import explain
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import RunResult
+from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA

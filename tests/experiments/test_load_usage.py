@@ -7,11 +7,11 @@ from random import Random
 import pytest
 
 from feitian_sim.experiments.load_usage import measure_load
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.load_limits import LOAD_LIMITS
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.explain import explain
+from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA

@@ -12,8 +12,8 @@ import feitian_sim
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.triggers import list_triggers
-from feitian_sim.kernel.incident import Effect, join_periods
-from feitian_sim.kernel.metric import AtLeast, Tables
+from feitian_sim.kernel.measures.incident import Effect, join_periods
+from feitian_sim.kernel.measures.metric import AtLeast, Tables
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.runtime.trigger_times import list_trigger_starts_s
 from feitian_sim.scenario import build, load_text

@@ -18,7 +18,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.compare.compare import compare_results
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.report.run_curves import read_run

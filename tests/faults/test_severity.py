@@ -13,7 +13,8 @@ from feitian_sim.faults.severity import Between
 from feitian_sim.faults.wiring import install
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, Simulation
-from feitian_sim.scenario import explain, scenario_schema
+from feitian_sim.scenario import scenario_schema
+from feitian_sim.scenario.reference import explain
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
 CLUSTER = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"disks": 2}})

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as METRICS
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, ScenarioError, Simulation
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.load_kinds import LoadConfig
 from feitian_sim.workloads.context import RunningLoad

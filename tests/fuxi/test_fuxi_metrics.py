@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.fuxi.metrics import METRICS
-from feitian_sim.kernel.metric import AtLeast, Tables, measure
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure
 
 ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
     "fuxi.app_submitted": (

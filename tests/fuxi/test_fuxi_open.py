@@ -16,7 +16,7 @@ from feitian_sim.fuxi.job.facts import JobStarted
 from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as LOAD_METRICS
 from feitian_sim.fuxi.metrics import METRICS
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.metric import AtLeast, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, upper_bound
 from feitian_sim.scenario import build, load_text
 
 Rows = tuple[str, list[tuple[Any, ...]]]

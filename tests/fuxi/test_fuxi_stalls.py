@@ -11,7 +11,7 @@ import numpy as np
 
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.fuxi.stalls import stalled
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.scenario import build, load_text
 from tests.support.studies import run
 

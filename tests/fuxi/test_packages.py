@@ -8,7 +8,7 @@ import google_crc32c
 import pytest
 
 from feitian_sim.fuxi.facts import PackageFetched, WorkerReady
-from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.facts.core import Operation
 from feitian_sim.pangu.wiring import PanguCell
 from tests.support.fuxi.cell_with_apps import Cell, Sweep
 

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.hardware.metrics import METRICS, disk_use
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 
 
 def measured(tables: Mapping[str, Mapping[str, list[Any]]], warmup_s: float = 0.0) -> dict[str, float]:

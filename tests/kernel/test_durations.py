@@ -11,7 +11,16 @@ from hypothesis import given
 from hypothesis import strategies as st
 from scipy.stats import CensoredData, ecdf
 
-from feitian_sim.kernel.metric import STATISTICS, AtLeast, Durations, Metric, Tables, failovers, measure, upper_bound
+from feitian_sim.kernel.measures.metric import (
+    STATISTICS,
+    AtLeast,
+    Durations,
+    Metric,
+    Tables,
+    failovers,
+    measure,
+    upper_bound,
+)
 
 TIMES = st.lists(st.integers(1, 50), max_size=30).map(lambda values: np.array(values, dtype=np.float64))
 

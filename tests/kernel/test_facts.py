@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.kernel import Fact, FactTables, Simulation, fact
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.measures.tables import read_columns
 
 
 @fact("test.moved")

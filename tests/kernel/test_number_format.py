@@ -6,7 +6,7 @@ import math
 
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast, Kinds, Metric
+from feitian_sim.kernel.measures.metric import AtLeast, Kinds, Metric
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.scenario.metrics import MetricTable
 

@@ -9,8 +9,8 @@ import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, Fact, fact
-from feitian_sim.kernel.cause_chain import CauseChains
-from feitian_sim.kernel.causes import CausalSimulation, Causes, Step
+from feitian_sim.kernel.tracing.cause_chain import CauseChains
+from feitian_sim.kernel.tracing.causes import CausalSimulation, Causes, Step
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Kuafu
 from tests.support.fake_guard import Name, PlainGuard
 from tests.support.kuafu.pings import NEED, Ping, Pong

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast, Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, upper_bound
 from feitian_sim.nuwa.metrics import METRICS
 from feitian_sim.scenario import build, load
 from tests.support.nuwa.nuwa_harness import Harness

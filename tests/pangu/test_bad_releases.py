@@ -6,8 +6,8 @@ import pytest
 
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.release import Release
-from feitian_sim.pangu.blocks import Block
-from feitian_sim.pangu.content import Extent, checksum
+from feitian_sim.pangu.content.blocks import Block
+from feitian_sim.pangu.content.extents import Extent, checksum
 from feitian_sim.pangu.messages.blocks import BlocksRead
 from tests.support.pangu.cell_harness import MIB, CellHarness
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.metrics.moves import _find_balancing
 
 

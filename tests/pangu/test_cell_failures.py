@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.reads.suspects import SuspectList
 from tests.support.pangu.cell_harness import MIB, CellHarness
 
 DATASET = {"bytes": "20GB", "file_size": "256MiB"}

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from feitian_sim.hardware.config import MachineConfig
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
+from feitian_sim.pangu.config.throttle import UNLIMITED, Throttle, compute_default_rate_bps
 from feitian_sim.pangu.metrics.moves import summarize_moves
-from feitian_sim.pangu.throttle import UNLIMITED, Throttle, compute_default_rate_bps
 from feitian_sim.scenario import build, load_text
 from tests.tools.accuracy.default_repair import MAX_RATIO, Loss, measure_ratio
 

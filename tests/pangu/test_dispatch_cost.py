@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import MIB, MILLISECOND
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.scenario import build, load_text
 
 MODELS = pytest.mark.parametrize("model", ["explicit", "batched"])

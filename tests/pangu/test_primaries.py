@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.client import degraded_reads, striped_writes
 from feitian_sim.pangu.client.via_primary import query_primary
-from feitian_sim.pangu.replica_selection import PrimaryFirst
+from feitian_sim.pangu.reads.replica_selection import PrimaryFirst
 from feitian_sim.scenario import build, load
 
 #: Only the servers' NICs take time, and no backfill ends.

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import GIB, Simulation
 from feitian_sim.kuafu import Kuafu
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build

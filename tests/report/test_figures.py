@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.figure_builder import CSV_HEADER, Drawing
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.gallery import gallery

@@ -7,7 +7,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.run_data import RunData

@@ -7,7 +7,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.incident import Effect, Timeline, Trigger, divide
+from feitian_sim.kernel.measures.incident import Effect, Timeline, Trigger, divide
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import FigureBuilder
 from feitian_sim.report.timeline import draw_marks

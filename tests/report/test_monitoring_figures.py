@@ -12,8 +12,8 @@ import pytest
 
 from feitian_sim.experiments.results.statistics import over_runs
 from feitian_sim.experiments.results.summary import metric_row, units_of
-from feitian_sim.kernel.metric import measure, measure_kinds
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.metric import measure, measure_kinds
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.run_data import RunData

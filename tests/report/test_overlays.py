@@ -14,7 +14,7 @@ from matplotlib.figure import Figure
 import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast, Durations
+from feitian_sim.kernel.measures.metric import AtLeast, Durations
 from feitian_sim.report import overlays
 from feitian_sim.report.comparison import Compared, list_metric_pairs
 from feitian_sim.report.run_curves import Quantiles

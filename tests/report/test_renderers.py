@@ -13,7 +13,7 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.run import Run
 from feitian_sim.experiments.studies.runner import run_study
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.build import build_report
 from feitian_sim.report.evidence import describe_evidence

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.results.rollout_history import reached, rollouts_of
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.build import build_report
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES

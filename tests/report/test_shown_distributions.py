@@ -11,7 +11,7 @@ import pandas as pd
 import pytest
 
 import feitian_sim
-from feitian_sim.kernel.metric import Durations
+from feitian_sim.kernel.measures.metric import Durations
 from feitian_sim.report import shown_distributions
 
 ONE_ELECTION = """

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisation
 from feitian_sim.experiments.runs import utilisation
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.report.model import Priority
 from feitian_sim.report.utilisation import _append_settings, describe_shared_limit, describe_utilisation
 from feitian_sim.scenario import build, load, load_text

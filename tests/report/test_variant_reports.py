@@ -10,7 +10,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.sameness import describe_sameness
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_labelled
 from feitian_sim.report.build import build_report
 from feitian_sim.report.model import Priority, Table

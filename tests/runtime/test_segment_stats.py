@@ -9,8 +9,8 @@ from random import Random
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.incident import Effect, Period, Trigger, divide
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Effect, Period, Trigger, divide
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.segment_stats import measure
 from tests.support.load_requests import requests_at
 from tests.support.segment_oracle import Cells, Interval, LoadTable, Request, list_rows

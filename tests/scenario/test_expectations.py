@@ -8,7 +8,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast, Metric
+from feitian_sim.kernel.measures.metric import AtLeast, Metric
 from feitian_sim.scenario import load
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import MetricTable

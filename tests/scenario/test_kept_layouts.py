@@ -34,7 +34,7 @@ import enum
 from functools import cache
 import kept_helper
 from feitian_sim.kernel.components import get_shared
-from feitian_sim.kernel.plugin_metrics import record_metric
+from feitian_sim.kernel.measures.plugin_metrics import record_metric
 from feitian_sim.pangu.placement.policy import DistinctRacksPlacement, free_servers, on_other_domains
 
 CHOICES = []

@@ -26,7 +26,7 @@ FUXI = "fuxi={model: batched}"
 
 def _load_controller(folder: Path, body: str, *settings: str) -> Loaded:
     header = """
-        from feitian_sim.kernel.plugin_metrics import record_metric
+        from feitian_sim.kernel.measures.plugin_metrics import record_metric
         from feitian_sim.operations.controller import Controller
         class Own(Controller):
             def run(self):

@@ -10,8 +10,8 @@ import pytest
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text, model
-from feitian_sim.scenario.explain import explain
-from feitian_sim.scenario.schema import scenario_schema
+from feitian_sim.scenario.reference.explain import explain
+from feitian_sim.scenario.reference.schema import scenario_schema
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.echo.subsystem import ECHO
 

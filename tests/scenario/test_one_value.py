@@ -10,8 +10,8 @@ import pytest
 
 from feitian_sim.api.inputs import Call
 from feitian_sim.experiments.studies.study import study_of
-from feitian_sim.kernel.merge import PRESET
-from feitian_sim.kernel.presets import expand_preset
+from feitian_sim.kernel.settings.merge import PRESET
+from feitian_sim.kernel.settings.presets import expand_preset
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.layers import is_one_value

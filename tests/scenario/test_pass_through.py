@@ -13,13 +13,13 @@ import pytest
 from feitian_sim.fuxi.scheduler.matching import Matcher, Offer, Request
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotspotPolicy
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.config_types import WithOwnPolicy
+from feitian_sim.kernel.settings.types import WithOwnPolicy
 from feitian_sim.kuafu.client_policy import ClientPolicy
 from feitian_sim.runtime.admission import AdmissionPolicy
 from feitian_sim.scenario import build
-from feitian_sim.scenario.components import list_components
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.session_classes import SessionClasses
+from feitian_sim.scenario.plugins.components import list_components
+from feitian_sim.scenario.plugins.session_classes import SessionClasses
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 OTHERS = [subsystem for subsystem in SUBSYSTEMS if subsystem.name != "pangu"]

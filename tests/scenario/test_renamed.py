@@ -17,10 +17,10 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.explain import explain, keys
-from feitian_sim.scenario.glossary import meanings
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.reference.explain import explain, keys
+from feitian_sim.scenario.reference.glossary import meanings
 from feitian_sim.scenario.renamed import KEYS, METRICS, POLICY_OPTIONS, REMOVED, REMOVED_METRICS, VALUES
 from tests.support.paths import TESTS
 from tests.tools.released_names import list_keys, list_metrics

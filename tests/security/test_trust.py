@@ -21,7 +21,7 @@ from feitian_sim.cli.main import feitian, invoke
 from feitian_sim.experiments.runs.task import run_task
 from feitian_sim.experiments.studies.study import SOURCE, study_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario import build, load
 from feitian_sim.trust import Trust, trusting
 from feitian_sim.workloads.traces.account import TraceAccount
@@ -177,7 +177,7 @@ def test_security_md_names_every_function_of_the_api():
 
 @pytest.mark.slow
 def test_only_known_modules_can_execute_code():
-    """Of these, only scenario/plugins.py is given anything from a scenario."""
+    """Of these, only scenario/plugins/loader.py is given anything from a scenario."""
     dangerous = {"exec", "eval", "__import__", "import_module", "entry_points", "exec_module", "runpy", "pickle"}
     dangerous |= {"read_pickle", "allow_pickle", "marshal"}
     package = Path(feitian_sim.__file__).parent
@@ -190,9 +190,15 @@ def test_only_known_modules_can_execute_code():
                 found.add(file.relative_to(package).as_posix())
     assert found <= {
         "__init__.py",  # Imports the modules of the Python API, from a fixed list.
-        *("scenario/plugins.py", "scenario/glossary.py", "cli/main.py", "runtime/subsystem.py", "kernel/record.py"),
+        *(
+            "scenario/plugins/loader.py",
+            "scenario/reference/glossary.py",
+            "cli/main.py",
+            "runtime/subsystem.py",
+            "kernel/record.py",
+        ),
         *("kernel/facts.py", "checking/determinism_guard.py"),
-        "scenario/plugin_transfer.py",  # Copies the state of plug-ins that already run, in memory.
+        "scenario/plugins/transfer.py",  # Copies the state of plug-ins that already run, in memory.
     }
 
 

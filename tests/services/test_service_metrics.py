@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.dayu.metrics import METRICS as DAYU
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, measure
+from feitian_sim.kernel.measures.metric import AtLeast, Metric, Tables, measure
 from feitian_sim.scenario import build, load
 from feitian_sim.services.ace.metrics import METRICS as ACE
 from feitian_sim.services.ecs.metrics import METRICS as ECS

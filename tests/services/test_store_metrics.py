@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast, Tables, measure
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure
 from feitian_sim.scenario import build, load_text
 from feitian_sim.services.odps import metrics as odps
 from feitian_sim.services.oss import metrics as oss

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.kernel.metric import AtLeast, Tables, measure, measure_kinds
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, measure, measure_kinds
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.source.schema_walk import branches
 from feitian_sim.shennong.metrics import METRICS

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.diagnostic import Severity
+from feitian_sim.kernel.measures.diagnostic import Severity
 from feitian_sim.scenario.platform.wiring import RunResult
 
 #: These describe the course of a run, or its clients.

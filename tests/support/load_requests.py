@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from feitian_sim.kernel.incident import Segment
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Segment
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
 

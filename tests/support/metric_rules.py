@@ -16,7 +16,7 @@ from typing import Any
 
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad
-from feitian_sim.kernel.metric import Category, Metric
+from feitian_sim.kernel.measures.metric import Category, Metric
 from feitian_sim.scenario.metrics import MetricTable
 from feitian_sim.scenario.model import Scenario
 

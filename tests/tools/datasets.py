@@ -12,7 +12,7 @@ import hashlib
 import sys
 from collections.abc import Sequence
 
-from feitian_sim.kernel.datasets import datasets
+from feitian_sim.kernel.settings.datasets import datasets
 from tests.support.outside_data import HOW_TO, paths_of
 
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from feitian_sim.experiments.losses.figures import METRICS as DURABILITY_METRICS
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
-from feitian_sim.scenario.explain import described_keys
-from feitian_sim.scenario.glossary import CHOICES
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.reference.explain import described_keys
+from feitian_sim.scenario.reference.glossary import CHOICES
 from feitian_sim.scenario.source.schema_walk import field_names
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, FactTables, Simulation
-from feitian_sim.kernel.metric import Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Tables, measure, upper_bound
 from feitian_sim.workloads.hardware.config import RequestsLoad
 from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS as METRICS
 from tests.support.started_loads import started

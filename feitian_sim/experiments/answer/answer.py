@@ -19,9 +19,9 @@ from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.incident import Timeline, divide
-from feitian_sim.kernel.metric import Metric, Tables
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.incident import Timeline, divide
+from feitian_sim.kernel.measures.metric import Metric, Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.metrics import declared

@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.metric import AtLeast, Direction
+from feitian_sim.kernel.measures.metric import AtLeast, Direction
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.kernel.phrases import join_words
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

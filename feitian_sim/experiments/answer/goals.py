@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
-from feitian_sim.kernel.metric import Category, Direction, Metric
+from feitian_sim.kernel.measures.metric import Category, Direction, Metric
 from feitian_sim.scenario.metrics import MetricTable, library
 
 #: A subsystem that the scenario names gets this many headlines in before the first of any other subsystem.

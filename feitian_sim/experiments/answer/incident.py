@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.faults.fault import Fault
-from feitian_sim.kernel.incident import Timeline, divide
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Timeline, divide
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 

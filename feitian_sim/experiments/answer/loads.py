@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
-from feitian_sim.kernel.incident import Effect, Timeline, divide
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.incident import Effect, Timeline, divide
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
 from feitian_sim.scenario import Scenario

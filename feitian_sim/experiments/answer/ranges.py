@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from feitian_sim.kernel.measures.phrases import capitalize, join_words
 from feitian_sim.kernel.number_format import format_row
-from feitian_sim.kernel.phrases import capitalize, join_words
 
 
 def describe_values(label: str, unit: str, values: Mapping[str, float | None]) -> str:

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from feitian_sim.kernel.incident import divide
-from feitian_sim.kernel.metric import Durations, Metric, Tables
-from feitian_sim.kernel.request_bins import with_bins
-from feitian_sim.kernel.request_latency import loads_of
+from feitian_sim.kernel.measures.incident import divide
+from feitian_sim.kernel.measures.metric import Durations, Metric, Tables
+from feitian_sim.kernel.measures.request_bins import with_bins
+from feitian_sim.kernel.measures.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
 from feitian_sim.scenario.metrics import library

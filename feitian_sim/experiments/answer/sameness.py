@@ -7,7 +7,7 @@ from statistics import fmean
 
 from feitian_sim.experiments.answer.goals import MARGIN, Goal
 from feitian_sim.experiments.results.statistics import interval
-from feitian_sim.kernel.metric import upper_bound
+from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.kernel.number_format import format_quantity, format_row
 
 #: The metrics of one variant, by run number. Runs with the same number have the same random draws.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.kernel.metric import Metric
+from feitian_sim.kernel.measures.metric import Metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: Maximum number of panels that are legible on one page.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.incident import Timeline
+from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 

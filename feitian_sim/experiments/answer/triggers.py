@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
-from feitian_sim.kernel.incident import Effect, Trigger
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.incident import Effect, Trigger
+from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime import trigger_times
 from feitian_sim.runtime.custom_classes import short_kind

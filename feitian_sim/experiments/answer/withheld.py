@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 
 #: One value for each thing that can be withheld. That of moves is by their reason.
 MOVE_TIMES = {"drain": "pangu.drain_s.max", "balance": "pangu.balancing_s"}

@@ -13,7 +13,7 @@ from feitian_sim.experiments.assessment.rows import SWITCH, define_row, list_cel
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import interval
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast, Direction
+from feitian_sim.kernel.measures.metric import AtLeast, Direction
 from feitian_sim.kernel.number_format import CHANCE, format_quantity, format_row
 from feitian_sim.scenario.design_rows import PREFIX, find_row
 from feitian_sim.scenario.expectations import Expectation

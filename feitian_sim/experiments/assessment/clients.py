@@ -32,10 +32,10 @@ from feitian_sim.experiments.studies.incidents import (
     list_time_settings,
     split_incident,
 )
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity
-from feitian_sim.kernel.incident import Effect
-from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
+from feitian_sim.kernel.measures.incident import Effect
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.batched_limits import simulated_loads

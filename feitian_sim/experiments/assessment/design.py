@@ -8,10 +8,10 @@ from functools import cached_property
 
 from feitian_sim.experiments.assessment.unit_losses import UnitLosses
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.pangu.batched.shortfalls import count_fill_pieces, count_incident_pieces
 from feitian_sim.pangu.batched.table.weights import ASSESSED_PIECES, ROWS_PER_DISK
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement.cluster_map import ClusterMap
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.shared_maps import sharing_maps

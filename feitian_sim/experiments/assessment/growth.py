@@ -21,10 +21,10 @@ from feitian_sim.experiments.studies.incidents import (
 )
 from feitian_sim.hardware.config import AddedMachines
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
-from feitian_sim.pangu.throttle import ThrottleConfig
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
+from feitian_sim.pangu.config.throttle import ThrottleConfig
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import PluginFailure
+from feitian_sim.scenario.plugins.loader import PluginFailure
 from feitian_sim.scenario.source.overrides import format_replacement
 
 _MOVED = "pangu.moved_bytes"

@@ -8,8 +8,8 @@ from dataclasses import replace
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.survival import list_pieces
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.diagnostic import create_warning
-from feitian_sim.pangu.config import SurveyConfig
+from feitian_sim.kernel.measures.diagnostic import create_warning
+from feitian_sim.pangu.config.cell import SurveyConfig
 from feitian_sim.pangu.survey.low_fill import low_fill_warning
 from feitian_sim.pangu.survey.survey import Survey, measure_removal, survey
 

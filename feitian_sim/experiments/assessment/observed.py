@@ -19,7 +19,7 @@ from feitian_sim.experiments.studies.incidents import (
 )
 from feitian_sim.experiments.studies.request_budget import list_budget_settings
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.batched.shortfalls import count_incident_pieces
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import WriteLoad

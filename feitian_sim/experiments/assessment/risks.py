@@ -23,7 +23,7 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
-from feitian_sim.scenario.plugins import PluginFailure
+from feitian_sim.scenario.plugins.loader import PluginFailure
 
 #: The share of the machines that do not return after a power outage. Source: 0.5 to 1 % at Yahoo (Shvachko et al., MSST
 #: 2010), once or twice a year (Cidon et al., ATC 2013).

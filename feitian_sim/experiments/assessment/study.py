@@ -34,7 +34,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study
 from feitian_sim.experiments.sweep.sweep import find_declared_failure
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_failure, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_failure, create_warning
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import PREFIX, find_row, split_row_name
 from feitian_sim.scenario.expectations import Expectation

@@ -7,7 +7,7 @@ from feitian_sim.experiments.assessment.model import Survival
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import Simulation
 from feitian_sim.operations import wiring as operations
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.spread import with_spread
@@ -16,8 +16,8 @@ from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.levels import Disks, Service, levels_of
 from feitian_sim.pangu.survey.survey import assign_disks, made_layout
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import blaming
-from feitian_sim.scenario.quorums import custom_logs
+from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.quorums import custom_logs
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, list_spares, roles
 
 

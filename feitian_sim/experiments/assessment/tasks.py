@@ -25,9 +25,9 @@ from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.result import Context, Steps
 from feitian_sim.experiments.studies.study import Point, Study, points_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import dump_diagnostics
+from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import PluginFailure, blaming
+from feitian_sim.scenario.plugins.loader import PluginFailure, blaming
 
 _Notify = Callable[[str], None]
 #: Today's design, if this process has it.

@@ -20,11 +20,11 @@ from feitian_sim.experiments.assessment.model import (
 )
 from feitian_sim.experiments.assessment.rows import describe_consequence, tabulate_design
 from feitian_sim.experiments.assessment.table import DesignTable
+from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.kernel.phrases import capitalize
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins.loader import blaming
 
 #: What ``import`` asks for. The incidents are the runs from which the room follows.
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)

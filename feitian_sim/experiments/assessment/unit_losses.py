@@ -20,7 +20,7 @@ from feitian_sim.pangu.batched.aftermath import Aftermath
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.table.fills import FillEstimator
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement.policy import find_repair_choice
 from feitian_sim.scenario.platform.batched import BatchedRuns
 

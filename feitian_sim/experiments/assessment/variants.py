@@ -12,14 +12,14 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, is_condition_axis
 from feitian_sim.experiments.studies.variant_warnings import warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.plugins import PluginFailure
+from feitian_sim.scenario.plugins.loader import PluginFailure
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT, WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement, locate_override
 

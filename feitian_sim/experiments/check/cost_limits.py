@@ -13,7 +13,7 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.kernel import InvariantError
 from feitian_sim.runtime.status_facts import CostStatus
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins.loader import blaming
 
 #: A limit is a factor times the peak without faults, plus an allowance for each machine. Source: measured on the shipped
 #: checks. The allowance covers retries to machines that stay faulty, and work that the faults have postponed.

@@ -8,8 +8,8 @@ from typing import Any
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel.measures.request_latency import load_of
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.request_latency import load_of
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.platform.load_warnings import SETUP_OPS

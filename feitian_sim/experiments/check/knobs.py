@@ -1,4 +1,4 @@
-"""Draws the settings of a trial from the ranges that options declare (:mod:`feitian_sim.kernel.knobs`).
+"""Draws the settings of a trial from the ranges that options declare (:mod:`feitian_sim.kernel.settings.knobs`).
 
 A setting is a dotted key with a value as written in a scenario, so it can be saved and shrunk like a fault.
 """
@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from pydantic import BaseModel, TypeAdapter
 
 from feitian_sim.kernel import SECOND, Distribution, ScenarioError, Stream
-from feitian_sim.kernel.knobs import GivingUp, IfDefault, Knob, OneOf, Scales
+from feitian_sim.kernel.settings.knobs import GivingUp, IfDefault, Knob, OneOf, Scales
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario

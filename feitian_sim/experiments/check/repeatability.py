@@ -19,7 +19,7 @@ from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.kernel.problem import DICT_NAME
 from feitian_sim.scenario import load
-from feitian_sim.scenario.session_classes import active_classes
+from feitian_sim.scenario.plugins.session_classes import active_classes
 from feitian_sim.scenario.source.in_memory import InMemory
 
 _HASH_SEEDS = ("11", "12")

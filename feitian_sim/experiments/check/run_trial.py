@@ -16,7 +16,7 @@ from feitian_sim.experiments.check.coverage import Behaviours, Item, Tally
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.platform.wiring import Platform
-from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.plugins.loader import blamed
 
 #: The invariant that an error in the platform's code violates.
 UNHANDLED = "G5"

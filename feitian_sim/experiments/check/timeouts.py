@@ -11,8 +11,8 @@ from pydantic import BaseModel
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.experiments.check.aim import is_duration
 from feitian_sim.kernel import Distribution, ScenarioError
-from feitian_sim.kernel.config_types import parsed_default
-from feitian_sim.kernel.setting_marks import Recovery, WaitsWith
+from feitian_sim.kernel.settings.marks import Recovery, WaitsWith
+from feitian_sim.kernel.settings.types import parsed_default
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario

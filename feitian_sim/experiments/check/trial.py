@@ -49,7 +49,7 @@ from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.check_section import limit_disk_losses
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load import settings_written
-from feitian_sim.scenario.quorums import custom_logs
+from feitian_sim.scenario.plugins.quorums import custom_logs
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, find_fault_places, log_sizes, roles
 

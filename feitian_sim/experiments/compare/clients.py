@@ -22,8 +22,8 @@ from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel.incident import Effect, Period, Segment, Timeline, Trigger
-from feitian_sim.kernel.metric import AtLeast, Tables
+from feitian_sim.kernel.measures.incident import Effect, Period, Segment, Timeline, Trigger
+from feitian_sim.kernel.measures.metric import AtLeast, Tables
 from feitian_sim.runtime.segment_stats import WindowStats, measure
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario

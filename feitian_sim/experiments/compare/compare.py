@@ -32,7 +32,7 @@ from feitian_sim.experiments.studies.study import Study, format_value
 from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
 from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
-from feitian_sim.kernel.diagnostic import create_warning
+from feitian_sim.kernel.measures.diagnostic import create_warning
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.validation_config import reference_of

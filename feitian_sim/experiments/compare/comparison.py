@@ -17,7 +17,7 @@ from feitian_sim.experiments.compare.paired import Difference, difference, inter
 from feitian_sim.experiments.results.manifest import RunRecord, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.metric import Metric
+from feitian_sim.kernel.measures.metric import Metric
 from feitian_sim.scenario.metrics import MetricTable, declared
 
 #: The metric for which the share of runs with any loss is reported.

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.comparison import Comparison
-from feitian_sim.kernel.phrases import join_words
+from feitian_sim.kernel.measures.phrases import join_words
 
 
 def describe_dangers(comparison: Comparison) -> Iterator[str]:

@@ -14,7 +14,7 @@ from feitian_sim.experiments.compare.summary import summarize
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.summary import expectation_row, plain
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 
 #: What kind of bound a difference is, by whether the variant's value and the baseline's are lower bounds.
 _BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknown"}

@@ -10,7 +10,7 @@ from typing import Any
 
 from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.experiments.results.confinement import text_file
-from feitian_sim.kernel.phrases import capitalize
+from feitian_sim.kernel.measures.phrases import capitalize
 
 Part = Mapping[str, Any]
 

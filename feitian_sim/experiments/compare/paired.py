@@ -18,7 +18,7 @@ from typing import Literal
 import numpy as np
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE, compute_metric_interval, interval, mean
-from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "one layout", "none"]
 #: Minimum number of runs for a bootstrap: with fewer, the resamples hardly differ.

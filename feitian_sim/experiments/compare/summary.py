@@ -11,7 +11,7 @@ from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.answer.sameness import describe_sameness
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.dangers import describe_dangers
-from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

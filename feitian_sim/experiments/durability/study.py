@@ -38,7 +38,7 @@ from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Axes, Point, Study
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import create_failure
+from feitian_sim.kernel.measures.diagnostic import create_failure
 from feitian_sim.pangu.durability.estimates import Estimate, hazard_of
 from feitian_sim.scenario import Loaded
 

@@ -15,11 +15,11 @@ from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict, run
 from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, falling, loss_figures
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.kernel import SimulatedError
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, dump_diagnostics
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, dump_diagnostics
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.pangu.durability.verdict import NAMES, Finding
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import blame_result, blamed
+from feitian_sim.scenario.plugins.loader import blame_result, blamed
 
 #: Significant digits of the metrics that are stored, and over which the digest is taken.
 _DIGITS = 6

@@ -14,7 +14,7 @@ from feitian_sim.experiments.estimate.batched import batched_repairs
 from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, pilot_run, resident_bytes
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.batched_limits import batched_bytes, tables_of_run
 from feitian_sim.scenario.lint.expected_repairs import (

@@ -12,7 +12,7 @@ import numpy as np
 from pydantic import BaseModel, ValidationError
 
 from feitian_sim.experiments.importers.dump import Field
-from feitian_sim.kernel.value_errors import format_value_error
+from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.pangu.crush.algorithm import Disks, Floats, Ints
 from feitian_sim.pangu.crush.crush_map import DEVICE, CrushMap, Operation
 from feitian_sim.pangu.crush.map_file import (

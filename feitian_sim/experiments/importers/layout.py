@@ -15,7 +15,7 @@ from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.hardware.machine_list import RESERVED
 from feitian_sim.kernel.units import format_size
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 from feitian_sim.scenario.source.extends import PRESETS, read_extended

@@ -28,12 +28,11 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.kinds.disks import DiskFail
 from feitian_sim.faults.kinds.machines import MachineLoss
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation, Stream
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, diagnose_problem
 from feitian_sim.kernel.distributions import Exponential
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, diagnose_problem
 from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.weights import count_repair_rows
-from feitian_sim.pangu.blocked_backfills import count_gaps
 from feitian_sim.pangu.durability.blocked import BlockedRepair, Spares
 from feitian_sim.pangu.durability.config import DurabilityConfig, Method
 from feitian_sim.pangu.durability.counting import counted_losses, is_apart
@@ -46,9 +45,10 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, evaluated, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
 from feitian_sim.pangu.placement.group_map import GroupMap
+from feitian_sim.pangu.placement.room import compute_headroom
+from feitian_sim.pangu.recovery.blocked_backfills import count_gaps
+from feitian_sim.pangu.recovery.repair_limits import DISK_SPACE, LIMITS, NO_TARGET, sum_running_s
 from feitian_sim.pangu.redundancy import LocalReconstruction
-from feitian_sim.pangu.repair_limits import DISK_SPACE, LIMITS, NO_TARGET, sum_running_s
-from feitian_sim.pangu.room import compute_headroom
 from feitian_sim.pangu.survey.low_fill import LOW_FILL
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost

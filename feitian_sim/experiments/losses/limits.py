@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
 from feitian_sim.pangu.durability.sources import Source
 from feitian_sim.pangu.metrics.bottleneck import metric_id
-from feitian_sim.pangu.repair_limits import LIMITS, compute_shares
+from feitian_sim.pangu.recovery.repair_limits import LIMITS, compute_shares
 
 
 def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:

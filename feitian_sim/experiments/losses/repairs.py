@@ -18,7 +18,7 @@ from feitian_sim.pangu.durability.estimates import ZERO, Estimate, Floats
 from feitian_sim.pangu.durability.sources import TAILED, Source
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.waits import ERROR_OF_ONE, Waits, identify_probes
-from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, compute_shares
+from feitian_sim.pangu.recovery.repair_limits import DELAY, LIMITS, NO_TARGET, compute_shares
 
 if TYPE_CHECKING:
     from feitian_sim.scenario.platform.batched import Outcome

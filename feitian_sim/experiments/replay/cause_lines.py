@@ -10,7 +10,7 @@ from typing import Any
 
 from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.causes import (
+from feitian_sim.kernel.tracing.causes import (
     ANSWER,
     MESSAGE,
     NEEDS,

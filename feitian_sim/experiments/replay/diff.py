@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentFailure, EventRecorder
-from feitian_sim.kernel.event_trace import CHECKPOINT_EVERY, EventLine
+from feitian_sim.kernel.tracing.event_trace import CHECKPOINT_EVERY, EventLine
 from feitian_sim.trust import replaying
 
 _AGAIN = "run it again with --events or --event-lines"

@@ -17,7 +17,7 @@ from operator import attrgetter
 from typing import Any
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.event_trace import Checkpoint, EventLine, FactLine
+from feitian_sim.kernel.tracing.event_trace import Checkpoint, EventLine, FactLine
 
 BEFORE_FIRST = -1
 _SEPARATOR = "\x1f"

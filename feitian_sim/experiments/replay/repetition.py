@@ -13,7 +13,7 @@ from feitian_sim.experiments.results.stored_scenario import load_stored, recorde
 from feitian_sim.experiments.runs.run_folder import read_record, run_folder
 from feitian_sim.experiments.studies.study import Point, stored_points
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.shortfall import SAMPLE_REFINED
+from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED
 from feitian_sim.scenario import Loaded
 from feitian_sim.trust import replaying
 

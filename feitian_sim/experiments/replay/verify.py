@@ -35,8 +35,8 @@ from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
-from feitian_sim.kernel.data_files import INPUTS
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.measures.tables import read_columns
+from feitian_sim.kernel.settings.data_files import INPUTS
 from feitian_sim.trust import Trust, replaying, trust_level
 
 #: Entries of the manifest and the plan that describe the computer, the code and the command, and are not compared.

@@ -20,8 +20,8 @@ from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Unfinished
-from feitian_sim.kernel.cause_chain import CauseChains
-from feitian_sim.kernel.causes import OPERATION, ROOT, Causes, Step
+from feitian_sim.kernel.tracing.cause_chain import CauseChains
+from feitian_sim.kernel.tracing.causes import OPERATION, ROOT, Causes, Step
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names

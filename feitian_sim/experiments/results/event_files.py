@@ -16,8 +16,8 @@ from typing import Any
 
 from feitian_sim.experiments.results.confinement import binary_file
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder
-from feitian_sim.kernel.event_names import EventName
-from feitian_sim.kernel.event_trace import Checkpoint, EventLine, FactLine
+from feitian_sim.kernel.tracing.event_names import EventName
+from feitian_sim.kernel.tracing.event_trace import Checkpoint, EventLine, FactLine
 
 CHECKPOINTS, FACTS, LINES = "events.parquet", "event-facts.parquet", "event-lines.parquet"
 

@@ -16,11 +16,11 @@ import numpy as np
 
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
-from feitian_sim.kernel.columns import view
-from feitian_sim.kernel.request_bins import BIN_SUFFIX, binned_kinds
-from feitian_sim.kernel.request_latency import has_requests, loads_of
-from feitian_sim.kernel.tables import Column, open_columns
-from feitian_sim.kernel.unfinished import Violated
+from feitian_sim.kernel.measures.columns import view
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, binned_kinds
+from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
+from feitian_sim.kernel.measures.tables import Column, open_columns
+from feitian_sim.kernel.measures.unfinished import Violated
 from feitian_sim.runtime.lint import shortened, suggestion
 
 

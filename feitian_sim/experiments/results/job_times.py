@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Floats, Tables
+from feitian_sim.kernel.measures.metric import Floats, Tables
 
 PHASES = ("wait", "start", "read", "shuffle", "compute", "write", "other")
 _WAIT = PHASES.index("wait")

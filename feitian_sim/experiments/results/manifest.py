@@ -17,9 +17,9 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.kernel.errors import EnvironmentFailure
-from feitian_sim.kernel.shortfall import Shortfall, drop_withheld
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.shortfall import Shortfall, drop_withheld
 
 SCHEMA_VERSION = 1
 #: The format of a results folder: the ``schema_version`` of its manifest and its plan. Raise it when a reader needs

@@ -21,9 +21,15 @@ from feitian_sim.experiments.results.manifest import file_hash
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, format_failures, format_warnings, read_diagnostics
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.tables import open_columns, read_columns
+from feitian_sim.kernel.measures.diagnostic import (
+    Diagnostic,
+    Severity,
+    format_failures,
+    format_warnings,
+    read_diagnostics,
+)
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.tables import open_columns, read_columns
 from feitian_sim.runtime.lint import suggestion
 
 if TYPE_CHECKING:

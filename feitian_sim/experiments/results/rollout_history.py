@@ -9,7 +9,7 @@ from typing import Annotated, Any
 from pydantic import BaseModel, ConfigDict, Field
 
 from feitian_sim.dayu.ports import PACKAGE
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 
 #: A simulated time in seconds. The limit is that of a 64-bit count of nanoseconds.
 _Seconds = Annotated[float, Field(ge=0, le=2**63 / 1e9)]

@@ -11,7 +11,7 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
 
 CONFIDENCE = 0.95
 

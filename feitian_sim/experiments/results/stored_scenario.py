@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import INPUTS, copy_name, find_data_file, is_plain_name
+from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, find_data_file, is_plain_name
 from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, load
-from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.load import data_dirs
-from feitian_sim.scenario.plugins import imported_beside
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
+from feitian_sim.scenario.plugins.loader import imported_beside
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 

@@ -19,9 +19,9 @@ from typing import Any
 from feitian_sim.experiments.results.confinement import text_file, write_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, mean, over_runs
-from feitian_sim.kernel.metric import AtLeast, Metric, without_kind
-from feitian_sim.kernel.plugin_metrics import find_plugin_metric
-from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
+from feitian_sim.kernel.measures.metric import AtLeast, Metric, without_kind
+from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
 from feitian_sim.scenario.expectations import Expectation, Outcome
 from feitian_sim.scenario.metrics import library
 

@@ -39,7 +39,7 @@ from feitian_sim.experiments.runs.task import (
     run_task_on_worker,
 )
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.compiled import report_compilation, set_compilation_listener
+from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
 from feitian_sim.process_lock import released
 from feitian_sim.scenario.platform.layouts import release_layout
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import NamedTuple
 
-from feitian_sim.kernel.compiled import get_compiling_s
+from feitian_sim.kernel.jit.compiled import get_compiling_s
 from feitian_sim.kernel.number_format import format_quantity
 
 _REPORT_EVERY_S = 0.1

@@ -31,10 +31,10 @@ from feitian_sim.experiments.results.manifest import RunRecord, file_hashes
 from feitian_sim.experiments.results.ownership import read_cost
 from feitian_sim.experiments.results.summary import plain, write_json
 from feitian_sim.experiments.runs.single_run import Done
-from feitian_sim.kernel.diagnostic import dump_diagnostics, read_diagnostics
-from feitian_sim.kernel.metric import AtLeast, Column, Tables
-from feitian_sim.kernel.shortfall import Shortfall
-from feitian_sim.kernel.tables import FactTables, open_columns
+from feitian_sim.kernel.measures.diagnostic import dump_diagnostics, read_diagnostics
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall
+from feitian_sim.kernel.measures.tables import FactTables, open_columns
 
 _UNFINISHED = ".run="
 #: The kind of fact with the answer of a query, in the form of a file.

@@ -19,10 +19,10 @@ from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
-from feitian_sim.kernel.causes import Causes
-from feitian_sim.kernel.compiled_work import tracking_run
 from feitian_sim.kernel.facts import FactBus
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.jit.forecast import tracking_run
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.tracing.causes import Causes
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import build
 

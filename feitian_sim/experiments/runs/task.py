@@ -27,15 +27,15 @@ from feitian_sim.experiments.runs.segments import measure_segments, write_segmen
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
-from feitian_sim.kernel.compiled import get_compiling_s
-from feitian_sim.kernel.compiled_work import start_task
+from feitian_sim.kernel.jit.compiled import get_compiling_s
+from feitian_sim.kernel.jit.forecast import start_task
 from feitian_sim.kernel.signals import deferred
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, recording
 from feitian_sim.scenario.platform.layouts import release_layout
-from feitian_sim.scenario.plugin_inputs import find_unhashed_input
-from feitian_sim.scenario.plugins import PluginFailure, unloading_user_modules
+from feitian_sim.scenario.plugins.inputs import find_unhashed_input
+from feitian_sim.scenario.plugins.loader import PluginFailure, unloading_user_modules
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 

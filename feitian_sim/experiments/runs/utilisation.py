@@ -15,8 +15,8 @@ from feitian_sim.experiments.results.usage import Activity
 from feitian_sim.experiments.results.utilisation import KeyValue, RunUtilisation
 from feitian_sim.experiments.settings import DEFAULT, STATED, format_setting, list_settings
 from feitian_sim.hardware.config import MachineConfig
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.kernel.units import format_bandwidth, format_size
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.measured_run import MeasuredRun

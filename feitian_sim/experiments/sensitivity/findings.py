@@ -11,7 +11,7 @@ from feitian_sim.experiments.results.statistics import mean
 from feitian_sim.experiments.sensitivity.effects import MIN_SIZE, is_beyond_chance, is_lower, measure_size, pair_up
 from feitian_sim.experiments.sensitivity.screening import DOUBLED, HALVED, Probe, Screening
 from feitian_sim.experiments.settings import Setting, format_setting
-from feitian_sim.kernel.metric import Direction, upper_bound
+from feitian_sim.kernel.measures.metric import Direction, upper_bound
 
 SIDES = {HALVED: "halved", DOUBLED: "doubled"}
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from feitian_sim.experiments.answer.goals import main_values, value_names
 from feitian_sim.experiments.answer.shown_metrics import PARTS, part_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import upper_bound
+from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.metrics import declared
 

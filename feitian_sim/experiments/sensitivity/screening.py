@@ -25,7 +25,7 @@ from feitian_sim.experiments.sensitivity.effects import (
     measure_size,
 )
 from feitian_sim.experiments.studies.result import Steps
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 
 HALVED = 0.5
 DOUBLED = 2.0

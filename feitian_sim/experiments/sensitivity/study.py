@@ -35,7 +35,7 @@ from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario import Loaded, load

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from feitian_sim.experiments.sensitivity.effects import MIN_CHANGE, MIN_SIZE, UNBOUNDED_SIZE
 from feitian_sim.experiments.sensitivity.findings import Change, Effect, Findings, Upset, Variant
 from feitian_sim.experiments.settings import DEFAULT, STATED
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import capitalize, join_words
 from feitian_sim.kernel.number_format import counted, format_quantity
-from feitian_sim.kernel.phrases import capitalize, join_words
 
 _THRESHOLD = format_quantity(MIN_CHANGE, "ratio")
 _MAX_UPSETS = 3

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import chain, combinations, product
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, SECTIONS, VARIANT

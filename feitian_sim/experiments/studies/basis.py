@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, read_diagnostics
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, read_diagnostics
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import join_words
 from feitian_sim.runtime.limitations import select_names
 
 #: Further variants are only counted.

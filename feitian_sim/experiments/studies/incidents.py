@@ -16,7 +16,7 @@ from feitian_sim.faults.cluster_names import places, rack_of
 from feitian_sim.faults.targets import unknown
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.rebalance.none import NoRebalance

@@ -8,8 +8,8 @@ from functools import lru_cache
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.merge import KIND, PRESET, REPLACE
-from feitian_sim.scenario.session_classes import PREFIX
+from feitian_sim.kernel.settings.merge import KIND, PRESET, REPLACE
+from feitian_sim.scenario.plugins.session_classes import PREFIX
 from feitian_sim.scenario.source.overrides import split
 
 #: The sections that state what happens to a cluster, rather than how it is built.

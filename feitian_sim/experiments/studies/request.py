@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.experiments.results.stored_scenario import input_dirs, load_stored, read_input_files, read_plugin_files
 from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, study_of
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.in_memory import InMemory
 from feitian_sim.scenario.subsystems import SUBSYSTEMS

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import PERCENTILES
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.kernel.measures.metric import PERCENTILES
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.model import Scenario

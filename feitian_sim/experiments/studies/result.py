@@ -13,7 +13,7 @@ from feitian_sim.experiments.runs.progress import Listener, print_note
 from feitian_sim.experiments.runs.task import Job
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.study import Study
-from feitian_sim.kernel.diagnostic import Diagnostic, dump_diagnostics, format_failures, format_warnings
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, dump_diagnostics, format_failures, format_warnings
 
 _T = TypeVar("_T")
 #: Yields tasks, receives an outcome for each, and finally returns a value. An outcome is the task's result, the reason

@@ -11,7 +11,7 @@ from feitian_sim.experiments.results.manifest import versions
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.studies.request import StudyRequest, read_plan_entry
 from feitian_sim.experiments.studies.study import Study
-from feitian_sim.scenario.plugin_inputs import find_unhashed_input
+from feitian_sim.scenario.plugins.inputs import find_unhashed_input
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 

@@ -47,7 +47,7 @@ from feitian_sim.experiments.studies.result import Context, Execution, StudyResu
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, EnvironmentFailure
-from feitian_sim.kernel.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
+from feitian_sim.kernel.measures.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.scenario.lint.batched_limits import max_jobs
 from feitian_sim.scenario.lint.model_support import list_batched

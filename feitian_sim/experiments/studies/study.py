@@ -25,13 +25,13 @@ from feitian_sim.experiments.studies.axis_checks import check_overlaps, keeps_ke
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.labels import Detail, choose_detail, describe_value, is_event_key
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, diagnose_problem
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, diagnose_problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.platform.layouts import compute_layout_key
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.source.overrides import index_overrides, key_path, split

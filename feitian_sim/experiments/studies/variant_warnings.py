@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from feitian_sim.experiments.studies.incidents import list_rebalancer_settings
 from feitian_sim.experiments.studies.study import Study
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.scenario.roles import machines_added_later
 
 

@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, 
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study, format_value
-from feitian_sim.kernel.diagnostic import create_failure, create_warning
+from feitian_sim.kernel.measures.diagnostic import create_failure, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure

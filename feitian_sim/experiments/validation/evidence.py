@@ -10,8 +10,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.kernel import shipped_files
-from feitian_sim.kernel.metric import without_kind
+from feitian_sim.kernel.measures.metric import without_kind
+from feitian_sim.kernel.settings import shipped_files
 from feitian_sim.runtime.limitations import select_names
 
 

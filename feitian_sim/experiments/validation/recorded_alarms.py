@@ -14,10 +14,10 @@ from pathlib import Path
 import numpy as np
 
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
+from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins.loader import blaming
 from feitian_sim.scenario.validation_config import RecordedSeries
 from feitian_sim.shennong.alarms import AlarmEvaluator
 from feitian_sim.shennong.config import ShennongConfig

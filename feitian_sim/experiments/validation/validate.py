@@ -23,9 +23,9 @@ from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
-from feitian_sim.kernel.diagnostic import format_warnings
-from feitian_sim.kernel.metric import AtLeast, Tables, upper_bound
+from feitian_sim.kernel.measures.diagnostic import format_warnings
+from feitian_sim.kernel.measures.metric import AtLeast, Tables, upper_bound
+from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.recordings import build_timeline, read_recording

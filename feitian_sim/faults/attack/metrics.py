@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Metric, count
+from feitian_sim.kernel.measures.metric import Metric, count
 
 _ATTEMPT = "zhongkui.attempt"
 

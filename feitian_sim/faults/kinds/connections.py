@@ -14,7 +14,7 @@ from feitian_sim.faults.fault_context import FaultContext
 from feitian_sim.faults.targets import unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
-from feitian_sim.kernel.config_types import Names
+from feitian_sim.kernel.settings.types import Names
 
 
 class NetworkReset(Fault):

@@ -15,8 +15,8 @@ from feitian_sim.faults.targets import candidates, members_of, unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
-from feitian_sim.kernel.config_types import Names
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.settings.types import Names
 
 _SIDES = " | "
 #: The minimum number of machines for each of these splits.

@@ -30,7 +30,7 @@ from feitian_sim.faults.traces.formats import TraceConfig, TraceFormat, resolved
 from feitian_sim.faults.traces.rows import BadRow, Row, rows, start_instant_ns
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.units import duration_past, format_duration
 
 _SHOWN = 10

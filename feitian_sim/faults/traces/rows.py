@@ -12,7 +12,7 @@ from pathlib import Path
 
 from feitian_sim.faults.traces.formats import TimeFormat, TraceColumns, TraceFormat
 from feitian_sim.kernel import DAY, MICROSECOND, MILLISECOND, MINUTE, SECOND, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, read_csv_rows
+from feitian_sim.kernel.settings.data_files import check_columns, read_csv_rows
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _US_TIME = re.compile(r"^(\d{1,2})/(\d{1,2})/(\d{4})(?: (\d{1,2}):(\d{2})(?::(\d{2}))?)?$")

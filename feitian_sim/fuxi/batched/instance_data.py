@@ -31,7 +31,7 @@ from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
 from feitian_sim.hardware.network.transfer_meter import TransferMeter
-from feitian_sim.pangu.read_locality import ReadLocality
+from feitian_sim.pangu.reads.locality import ReadLocality
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell

@@ -11,7 +11,7 @@ from feitian_sim.fuxi.loads.config import FuxiTraceLoad
 from feitian_sim.fuxi.ports import JOB_KINDS, TUBO_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.traces.reading import estimate_instances

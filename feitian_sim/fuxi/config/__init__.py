@@ -28,8 +28,8 @@ from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.distributions import DurationDistribution
-from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 from feitian_sim.runtime.admission import REORDERING, AdmissionConfig
 from feitian_sim.runtime.packages.config import SpreadConfig, UnpackConfig
 

@@ -7,8 +7,8 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
+from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery, WaitsWith
 
 
 class BackupConfig(StrictModel):

@@ -7,7 +7,7 @@ from typing import Annotated
 from pydantic import Field
 
 from feitian_sim.kernel import Size, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.settings.marks import Acts, Basis
 
 
 class PackageConfig(StrictModel):

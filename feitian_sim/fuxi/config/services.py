@@ -7,8 +7,8 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
-from feitian_sim.kernel.knobs import Interval, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery, WaitsWith
+from feitian_sim.kernel.settings.knobs import Interval, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 

@@ -14,7 +14,7 @@ from feitian_sim.kernel import SECOND
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts
     from feitian_sim.fuxi.job import facts as job_facts
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 #: A file that is created after its job has ended may stay this much longer.
 _LATE_GRACE_NS = 60 * SECOND

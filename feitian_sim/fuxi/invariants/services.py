@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.fuxi.invariants.resources import Name, name_of
-from feitian_sim.kernel import unfinished as kernel_unfinished
+from feitian_sim.kernel.measures import unfinished as kernel_unfinished
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts

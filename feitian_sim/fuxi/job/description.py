@@ -27,9 +27,9 @@ from feitian_sim.kernel import (
     StrictModel,
     written,
 )
-from feitian_sim.kernel.knobs import IfDefault
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.knobs import IfDefault
+from feitian_sim.kernel.settings.marks import Acts
+from feitian_sim.kernel.settings.merge import OneValue
 
 #: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
 MAX_INSTANCES = 4_000_000

@@ -34,7 +34,7 @@ from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.worker.work import Done, WorkContext
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.kernel import SimulatedError, record
-from feitian_sim.pangu.read_locality import ReadLocality
+from feitian_sim.pangu.reads.locality import ReadLocality
 
 #: The most machines that are probed to find the larger side of a partition.
 _PROBES = 16

@@ -36,7 +36,7 @@ from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.fuxi.trace_facts import amounts_of
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.read_locality import ReadLocality
+from feitian_sim.pangu.reads.locality import ReadLocality
 
 
 class JobRecorder:

@@ -13,7 +13,7 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.hardware.metrics import JOULES_PER_KWH
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, ratio, rows
 
 _JOB, _OPEN, _DECISIONS, _PHASES = "fuxi.job_ended", "fuxi.job_open", "fuxi.job_decisions", "fuxi.task_phases"
 _ENDED, _SUBMITTED, _STARTED = "fuxi.app_ended", "fuxi.app_submitted", "fuxi.app_started"

@@ -8,7 +8,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.fuxi.loads.job_templates import Choice, JobFile
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Arrival, PacedLoad, ShapedLoad
 from feitian_sim.workloads.traces import FORMATS, Selection

@@ -24,7 +24,7 @@ from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
 from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, expand_shorthand
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Size, Stream, StrictModel, written
 from feitian_sim.kernel.portable_math import exp
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 
 
 class _Shape(StrictModel):

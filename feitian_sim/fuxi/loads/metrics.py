@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, total
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, total
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 
 _READ, _ACCOUNT = "fuxi.trace_read", "fuxi.load_account"
 _REQUEST, _REQUESTS = "fuxi.service_request", "fuxi.service_account"

@@ -12,7 +12,7 @@ from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.job_templates import JobFile, PaperJob, SortJob
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 
 #: Orders of magnitude in CPU seconds: an instance and a transfer in the explicit model, and in the batched one, where
 #: instances without data cost next to nothing. Measured with three-stage jobs on 60 and 1,000 machines.

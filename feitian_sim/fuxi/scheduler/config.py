@@ -12,9 +12,9 @@ from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineCh
 from feitian_sim.fuxi.scheduler.quota import QuotaGroupConfig
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
 from feitian_sim.kernel import Duration, Ratio, StrictModel, policy_from, written
-from feitian_sim.kernel.knobs import IfDefault, Interval, OneOf
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import IfDefault, Interval, OneOf
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 
 
 class ScheduleConfig(StrictModel):

@@ -16,7 +16,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.kernel import Ratio, SimulatedError, StrictModel
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 
 DEFAULT = "default"
 

@@ -12,8 +12,8 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotLimits
 from feitian_sim.fuxi.service.table import integer_key
 from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.knobs import Times
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.runtime.admission import AdmissionConfig
 
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")

@@ -6,11 +6,11 @@ import math
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
-from feitian_sim.kernel.intervals import lengths
-from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
+from feitian_sim.kernel.measures.intervals import lengths
+from feitian_sim.kernel.measures.metric import AtLeast, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.measures.stalled import silent_since_s
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.stalled import silent_since_s
 
 _LOADED, _UNLOADED, _MOVED = "fuxi.partition_loaded", "fuxi.partition_unloaded", "fuxi.partition_moved"
 _STARTED = "fuxi.service_started"

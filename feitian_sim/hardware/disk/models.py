@@ -14,10 +14,10 @@ from pydantic import Field, WithJsonSchema, field_validator, model_validator
 from feitian_sim.hardware.disk.timing import HDD_PERCENTILES, MAX_DEPTH, SSD_PERCENTILES, Percentiles, tabulate_factors
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Size, StrictModel
-from feitian_sim.kernel.merge import PRESET
 from feitian_sim.kernel.portable_math import log, power
-from feitian_sim.kernel.presets import declare_preset, expand_preset
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.settings.marks import Acts, Basis
+from feitian_sim.kernel.settings.merge import PRESET
+from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
 from feitian_sim.kernel.units import bytes_per_s
 
 _HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
@@ -207,7 +207,7 @@ class DiskConfig(StrictModel):
         return self.queue_gain or (_HDD_QUEUE_GAIN if self.half_duplex else _SSD_QUEUE_GAIN)
 
     def derive_defaults(self, _cluster: object) -> dict[str, object]:
-        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        """See :mod:`feitian_sim.kernel.settings.marks`."""
         return {"queue_gain": self.max_queue_gain}
 
     def positioning_ns(self, depth: int) -> int:

@@ -15,7 +15,7 @@ from functools import cache
 import numpy as np
 
 from feitian_sim.kernel import MILLISECOND
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.kernel.portable_math import FloatArray, logs, plain_sum
 
 #: Pairs of a percentile and a value, both ascending.

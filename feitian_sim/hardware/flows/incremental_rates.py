@@ -53,7 +53,7 @@ from feitian_sim.hardware.flows.arrays import (
     Net,
 )
 from feitian_sim.hardware.flows.max_min import _pop, _push, solve
-from feitian_sim.kernel.compiled import allocating, compiled, inlined, ints
+from feitian_sim.kernel.jit.compiled import allocating, compiled, inlined, ints
 
 #: A distance in nanoseconds beyond which a finish time counts as never.
 FAR = 4e18

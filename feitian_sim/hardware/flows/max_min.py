@@ -7,7 +7,7 @@ all links in every round: O((L + P) log L) for L used links and P link crossings
 
 It solves for all flows. :mod:`feitian_sim.hardware.flows.incremental_rates` solves for those that an event affects.
 
-Plain loops, which run as they are or compiled (:mod:`feitian_sim.kernel.compiled`), with the same bits. A path
+Plain loops, which run as they are or compiled (:mod:`feitian_sim.kernel.jit.compiled`), with the same bits. A path
 that names a link twice uses it twice.
 """
 
@@ -31,7 +31,7 @@ from feitian_sim.hardware.flows.arrays import (
     Ints,
     Net,
 )
-from feitian_sim.kernel.compiled import allocating, floats, inlined, ints
+from feitian_sim.kernel.jit.compiled import allocating, floats, inlined, ints
 
 
 @allocating

@@ -20,7 +20,7 @@ import numpy as np
 
 from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.hardware.flows.arrays import NONE, Floats, Ints
-from feitian_sim.kernel.compiled import allocating, compiled, floats, inlined, ints
+from feitian_sim.kernel.jit.compiled import allocating, compiled, floats, inlined, ints
 
 #: The rates have settled when a round changes none by more than this share.
 _TOLERANCE = 1e-3

@@ -8,7 +8,7 @@ from pydantic import Field, field_validator
 
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import Bandwidth, Duration, StrictModel
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 
 
 class NetLatency(StrictModel):

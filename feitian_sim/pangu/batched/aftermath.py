@@ -11,8 +11,8 @@ from feitian_sim.pangu.batched.arrays import Column, Ints, Mask
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import BALANCE, REPAIR
 from feitian_sim.pangu.batched.table.state import DELAYED, PARKED
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import AtRisk
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.core import AtRisk
 from feitian_sim.pangu.rebalance import Rebalancer
 
 #: What has not happened this long after the loss counts as never.

@@ -11,8 +11,8 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.flows.streams import MAX_TICK_NS
+from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.kernel.units import SECOND
 from feitian_sim.pangu.batched import shortfalls
 from feitian_sim.pangu.batched.arrays import Floats

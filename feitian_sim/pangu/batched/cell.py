@@ -38,8 +38,9 @@ from feitian_sim.pangu.batched.table.splitting import RowSplitter
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, PLANNED, READABLE, SILENT, TableCounts
 from feitian_sim.pangu.batched.table.weights import count_repair_rows, splits_lost_rows
 from feitian_sim.pangu.batched.table.writes import Ingest
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import (
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.facts.core import (
     BelowMinimum,
     CorruptionFound,
     ReplicasLost,
@@ -47,14 +48,13 @@ from feitian_sim.pangu.facts import (
     ServerReturned,
     Unserved,
 )
-from feitian_sim.pangu.inactive_groups import GroupWrites, InactiveGroups, can_block_writes
+from feitian_sim.pangu.facts.moves import ServerJoined
 from feitian_sim.pangu.master.membership import Action
-from feitian_sim.pangu.move_facts import ServerJoined
 from feitian_sim.pangu.reachability import Reachability
+from feitian_sim.pangu.reads.suspects import STALE_BEATS
 from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.recovery.inactive_groups import GroupWrites, InactiveGroups, can_block_writes
 from feitian_sim.pangu.scrub_load import charge_scrubbing
-from feitian_sim.pangu.suspects import STALE_BEATS
-from feitian_sim.pangu.throttle import Throttle
 from feitian_sim.runtime.health import Condition
 from feitian_sim.runtime.heartbeats import BeatTimes
 

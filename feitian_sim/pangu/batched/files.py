@@ -19,10 +19,10 @@ from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.pieces import find_primary
 from feitian_sim.pangu.batched.table.state import READABLE, SILENT
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, dataset_path
-from feitian_sim.pangu.read_locality import ReadLocality
+from feitian_sim.pangu.reads.locality import ReadLocality
 from feitian_sim.pangu.redundancy import mask_of
 
 if TYPE_CHECKING:

@@ -19,7 +19,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import FAILING, STREAMING, WRITING
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 
 _NO_FLOWS = Flows(NO_USE.links, NO_USE.links, *np.zeros((4, 0)))
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest, total
+from feitian_sim.kernel.measures.metric import AtLeast, Metric, Tables, count, largest, total
 from feitian_sim.pangu.metrics.core import repair_total
 
 _PLACED = "pangu.placed"

@@ -10,7 +10,7 @@ from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import DELETED
-from feitian_sim.pangu.move_facts import Misplaced
+from feitian_sim.pangu.facts.moves import Misplaced
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.own_rule import count_misplaced
 from feitian_sim.pangu.placement.policy import PlacementPolicy

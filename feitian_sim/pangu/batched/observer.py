@@ -10,14 +10,14 @@ from feitian_sim.hardware.disk.disk import READ_LINK, WRITE_LINK
 from feitian_sim.hardware.facts import Traffic, Transferred
 from feitian_sim.hardware.network.topology import NIC, RACK, ZONE
 from feitian_sim.kernel import Fact, Simulation, Unfinished
-from feitian_sim.pangu import facts
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, NO_LINK, REPAIR, RESPREAD, UP, LogRow
 from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.state import DELETED, GONE
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import (
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts import core as facts
+from feitian_sim.pangu.facts.core import (
     CorruptionRepaired,
     Redundancy,
     Repair,
@@ -26,9 +26,9 @@ from feitian_sim.pangu.facts import (
     Shortage,
     Survival,
 )
-from feitian_sim.pangu.move_facts import Balance, FullestDisk, ReplicaMoved
+from feitian_sim.pangu.facts.moves import Balance, FullestDisk, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
-from feitian_sim.pangu.repair_limits import emit_limits
+from feitian_sim.pangu.recovery.repair_limits import emit_limits
 
 _REASONS = {DRAIN: "drain", BALANCE: "balance", RESPREAD: "misplaced"}
 

@@ -6,7 +6,7 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.facts import AtRisk, RedundancyChanged
+from feitian_sim.pangu.facts.core import AtRisk, RedundancyChanged
 
 
 class RiskSeries:

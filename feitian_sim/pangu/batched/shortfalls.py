@@ -1,6 +1,6 @@
 """The samples of the batched model, the metrics that rest on each, and their refinement.
 
-See :class:`feitian_sim.kernel.shortfall.Shortfall`.
+See :class:`feitian_sim.kernel.measures.shortfall.Shortfall`.
 """
 
 from __future__ import annotations
@@ -9,12 +9,12 @@ import math
 from collections.abc import Collection, Iterator, Sequence
 
 from feitian_sim.hardware import ClusterConfig
-from feitian_sim.kernel.shortfall import Shortfall
+from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR, Lane
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.weights import MIN_COPIED_ROWS, ROWS_PER_DISK, choose_weight, count_repair_rows
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint.rules import chunk_count
 
 REQUEST_BUDGET = "pangu.request_budget"
 #: The code of the warning that the loads exceed the range in which latencies are tested.

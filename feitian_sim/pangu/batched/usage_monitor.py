@@ -9,8 +9,8 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR
-from feitian_sim.pangu.copy_meter import QUEUES, CopyMeter, emit_copy_usage
-from feitian_sim.pangu.move_facts import SlotsHeld, SourceRead
+from feitian_sim.pangu.facts.moves import SlotsHeld, SourceRead
+from feitian_sim.pangu.recovery.copy_meter import QUEUES, CopyMeter, emit_copy_usage
 
 _LANES = {"repair": REPAIR, "drain": DRAIN, "balance": BALANCE}
 

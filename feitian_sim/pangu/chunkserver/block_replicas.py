@@ -22,13 +22,14 @@ import numpy as np
 from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import SimulatedError, record
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
-from feitian_sim.pangu.blocks import Block, BlockTable, Placed
 from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
 from feitian_sim.pangu.chunkserver.replica_reads import reply_bps
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import checksum
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.blocks import Block, BlockTable, Placed
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.facts.trace import ReadWithoutDisk, ReplicaServed
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
     BlocksForwarded,
@@ -45,8 +46,7 @@ from feitian_sim.pangu.messages.blocks import (
     WriteBlocks,
 )
 from feitian_sim.pangu.messages.master import NO_REPLICA, CloneChunk, Cloned, CloneFailed, Failed, VersionTaken
-from feitian_sim.pangu.permissions import BE_SERVER, READ_CHUNK, WRITE_CHUNK
-from feitian_sim.pangu.trace_facts import ReadWithoutDisk, ReplicaServed
+from feitian_sim.pangu.messages.permissions import BE_SERVER, READ_CHUNK, WRITE_CHUNK
 from feitian_sim.runtime.fencing import Fence
 
 _JOURNAL = "pangu.blocks"

@@ -17,13 +17,13 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.block_replicas import BlockReplicas
 from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import checksum
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.facts.trace import CloneStored
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import CloneChunk, Cloned, CloneFailed
-from feitian_sim.pangu.permissions import BE_SERVER
-from feitian_sim.pangu.room import measure_room
-from feitian_sim.pangu.trace_facts import CloneStored
+from feitian_sim.pangu.messages.permissions import BE_SERVER
+from feitian_sim.pangu.placement.room import measure_room
 from feitian_sim.runtime.fencing import Fence
 
 #: Timeout of a clone that makes no progress, as a multiple of its duration at its rate.

@@ -7,7 +7,7 @@ from functools import partial
 
 from feitian_sim.hardware import Disk
 from feitian_sim.kernel import Owner
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 
 
 def commit_copy(

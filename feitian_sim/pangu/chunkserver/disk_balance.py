@@ -17,7 +17,7 @@ from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.move_facts import DiskMoved
+from feitian_sim.pangu.facts.moves import DiskMoved
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
 
 #: Maximum number of replicas of the fullest disk that are scanned for one that can move.
@@ -51,7 +51,7 @@ class _Job:
     source: Disk
     target: Disk
     started_ns: int
-    #: Its number in :class:`~feitian_sim.kernel.unfinished.UnfinishedWork`.
+    #: Its number in :class:`~feitian_sim.kernel.measures.unfinished.UnfinishedWork`.
     number: int
 
 

@@ -13,8 +13,8 @@ from feitian_sim.hardware import Machine, Network
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
 from feitian_sim.pangu.messages.chunks import ChunkPulled
+from feitian_sim.pangu.messages.permissions import READ_CHUNK, WRITE_CHUNK
 from feitian_sim.pangu.messages.stripes import ForwardReads, ForwardWrites, PiecesForwarded
-from feitian_sim.pangu.permissions import READ_CHUNK, WRITE_CHUNK
 
 Replies = dict[int, object]
 

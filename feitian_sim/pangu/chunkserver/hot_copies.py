@@ -14,12 +14,12 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.cloning import reserve_space
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
-from feitian_sim.pangu.config import HotConfig
-from feitian_sim.pangu.content import checksum
-from feitian_sim.pangu.facts import HotCopyDropped
+from feitian_sim.pangu.config.cell import HotConfig
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.facts.core import HotCopyDropped
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import Cloned, CloneFailed, CopyHot, HeatReport
-from feitian_sim.pangu.permissions import BE_SERVER
+from feitian_sim.pangu.messages.permissions import BE_SERVER
 from feitian_sim.runtime.fencing import Fence
 
 

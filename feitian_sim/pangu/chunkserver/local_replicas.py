@@ -14,16 +14,16 @@ import numpy.typing as npt
 
 from feitian_sim.hardware import Disk, DiskFull, Machine
 from feitian_sim.kernel import noop
-from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.chunkserver.page_cache import PageCaches
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
 from feitian_sim.pangu.columns import constant, summed
-from feitian_sim.pangu.config import FullAtConfig
-from feitian_sim.pangu.content import Extent, checksum, overwritten, total_bytes, unwritten
+from feitian_sim.pangu.config.cell import FullAtConfig
+from feitian_sim.pangu.content.blocks import BlockTable
+from feitian_sim.pangu.content.extents import Extent, checksum, overwritten, total_bytes, unwritten
 from feitian_sim.pangu.dataset import round_up
 from feitian_sim.pangu.placement.disks import BALANCED_RATIO, disks_by_rank
-from feitian_sim.pangu.room import measure_room
+from feitian_sim.pangu.placement.room import measure_room
 
 Ints = npt.NDArray[np.int64]
 

@@ -18,9 +18,9 @@ from feitian_sim.kernel import SimulatedError
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import ReplicaExtended
+from feitian_sim.pangu.facts.core import ReplicaExtended
 from feitian_sim.pangu.messages.chunks import AppendLog, AppendRefused, LogAppended
-from feitian_sim.pangu.permissions import WRITE_CHUNK
+from feitian_sim.pangu.messages.permissions import WRITE_CHUNK
 
 
 @dataclass(slots=True)

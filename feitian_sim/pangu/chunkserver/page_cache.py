@@ -16,11 +16,11 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel.portable_math import exp
-from feitian_sim.pangu.cache_model import CacheDemand, SteadyCaches
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import Dataset
-from feitian_sim.pangu.facts import PageCacheUse
-from feitian_sim.pangu.trace_facts import ReadWithoutDisk
+from feitian_sim.pangu.facts.core import PageCacheUse
+from feitian_sim.pangu.facts.trace import ReadWithoutDisk
+from feitian_sim.pangu.reads.cache_model import CacheDemand, SteadyCaches
 
 
 class RangeCache:

@@ -20,6 +20,7 @@ from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites, WriteImpossible
+from feitian_sim.pangu.facts.trace import WriteAcknowledged, WriteSessionStarted
 from feitian_sim.pangu.messages.chunks import (
     Abort,
     Apply,
@@ -31,8 +32,7 @@ from feitian_sim.pangu.messages.chunks import (
     WriteOpened,
     WriteRefused,
 )
-from feitian_sim.pangu.permissions import WRITE_CHUNK
-from feitian_sim.pangu.trace_facts import WriteAcknowledged, WriteSessionStarted
+from feitian_sim.pangu.messages.permissions import WRITE_CHUNK
 
 
 @dataclass(slots=True)

@@ -13,9 +13,9 @@ from functools import partial
 
 from feitian_sim.hardware.disk.queue import DiskTicket
 from feitian_sim.kuafu import Endpoint, IncomingCall
-from feitian_sim.pangu.facts import RacedRead
+from feitian_sim.pangu.facts.core import RacedRead
 from feitian_sim.pangu.messages.chunks import CancelRead, RaceEntry, ReadCancelled
-from feitian_sim.pangu.permissions import READ_CHUNK
+from feitian_sim.pangu.messages.permissions import READ_CHUNK
 
 
 @dataclass(slots=True)

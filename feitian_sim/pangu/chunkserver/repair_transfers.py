@@ -17,14 +17,14 @@ from functools import partial
 from feitian_sim.hardware import Network
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import REPAIR_READ
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.core import REPAIR_READ
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import CloneFailed
+from feitian_sim.pangu.messages.permissions import BE_SERVER
 from feitian_sim.pangu.messages.stripes import CombineSlice, RebuildPiece, SliceCombined
-from feitian_sim.pangu.permissions import BE_SERVER
-from feitian_sim.pangu.piece_reads import Pieces
-from feitian_sim.pangu.repair_plan import TARGET, Tree
+from feitian_sim.pangu.reads.piece_reads import Pieces
+from feitian_sim.pangu.recovery.repair_plan import TARGET, Tree
 
 #: Further timeout of the last hop of a slice, as a multiple of the duration of all reads at their rate.
 _TIMEOUT = 5

@@ -20,11 +20,11 @@ from feitian_sim.kernel import record
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.page_cache import PageCaches
 from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
-from feitian_sim.pangu.content import Extent, checksum, total_bytes
+from feitian_sim.pangu.content.extents import Extent, checksum, total_bytes
+from feitian_sim.pangu.content.stored_extents import StoredExtents
+from feitian_sim.pangu.facts.trace import ReplicaServed, content_of
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
-from feitian_sim.pangu.permissions import READ_CHUNK
-from feitian_sim.pangu.stored_extents import StoredExtents
-from feitian_sim.pangu.trace_facts import ReplicaServed, content_of
+from feitian_sim.pangu.messages.permissions import READ_CHUNK
 
 #: Reads of more bytes are flows: as kuafu.bulk_above, above which a message is a flow anyway.
 INLINE_BYTES = 256 << 10

@@ -16,11 +16,11 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import noop
-from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.columns import Column, compact, narrowest, picked, written
-from feitian_sim.pangu.content import Extent, checksum, dataset_extents, extended_checksum, rotten, total_bytes
+from feitian_sim.pangu.content.blocks import BlockTable
+from feitian_sim.pangu.content.extents import Extent, checksum, dataset_extents, extended_checksum, rotten, total_bytes
+from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.dataset import round_up
-from feitian_sim.pangu.stored_extents import StoredExtents
 
 Ints = npt.NDArray[np.int64]
 

@@ -16,9 +16,9 @@ from feitian_sim.hardware import Disk
 from feitian_sim.kernel import SimulatedError, Timer, noop
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import ReplicaExtended
+from feitian_sim.pangu.facts.core import ReplicaExtended
 from feitian_sim.pangu.messages.chunks import Abort, Applied, Apply, Reserve, Reserved, WritePipeline
-from feitian_sim.pangu.permissions import WRITE_CHUNK
+from feitian_sim.pangu.messages.permissions import WRITE_CHUNK
 
 
 class WriteImpossible(SimulatedError):

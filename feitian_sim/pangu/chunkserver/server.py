@@ -37,7 +37,8 @@ from feitian_sim.pangu.chunkserver.replica_reads import ReadableReplicas, Replic
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites
 from feitian_sim.pangu.chunkserver.scrub import Scrubber
 from feitian_sim.pangu.chunkserver.stripe_coding import StripeCoding
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.trace import DamageNoticed, LeaseTaken, ReportMade, ScrubStarted
 from feitian_sim.pangu.messages.master import (
     NO_REPLICA,
     NOT_STORED,
@@ -53,10 +54,9 @@ from feitian_sim.pangu.messages.master import (
     ReplicasGone,
     VersionTaken,
 )
-from feitian_sim.pangu.permissions import BE_SERVER
+from feitian_sim.pangu.messages.permissions import BE_SERVER
+from feitian_sim.pangu.placement.room import stops_all_writes
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
-from feitian_sim.pangu.room import stops_all_writes
-from feitian_sim.pangu.trace_facts import DamageNoticed, LeaseTaken, ReportMade, ScrubStarted
 from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.heartbeats import Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory

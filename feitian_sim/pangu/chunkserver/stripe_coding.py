@@ -18,11 +18,15 @@ from feitian_sim.pangu.chunkserver.cloning import DEPOSED, reserve_space
 from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.repair_transfers import RepairTransfers
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import checksum
-from feitian_sim.pangu.facts import REPAIR, ReplicaExtended
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.content.stored_extents import StoredExtents
+from feitian_sim.pangu.content.stripes import Extents, decoded, parity_of, sealed_part
+from feitian_sim.pangu.facts.core import REPAIR, ReplicaExtended
+from feitian_sim.pangu.facts.trace import CloneStored
 from feitian_sim.pangu.messages.chunks import PullChunk
 from feitian_sim.pangu.messages.master import Cloned, CloneFailed
+from feitian_sim.pangu.messages.permissions import BE_SERVER, WRITE_CHUNK
 from feitian_sim.pangu.messages.stripes import (
     NONE,
     CombineSlice,
@@ -33,12 +37,8 @@ from feitian_sim.pangu.messages.stripes import (
     StripePlace,
     WritePiece,
 )
-from feitian_sim.pangu.permissions import BE_SERVER, WRITE_CHUNK
-from feitian_sim.pangu.piece_reads import PieceReads, Pieces
-from feitian_sim.pangu.repair_plan import TARGET, find_height
-from feitian_sim.pangu.stored_extents import StoredExtents
-from feitian_sim.pangu.stripe_content import Extents, decoded, parity_of, sealed_part
-from feitian_sim.pangu.trace_facts import CloneStored
+from feitian_sim.pangu.reads.piece_reads import PieceReads, Pieces
+from feitian_sim.pangu.recovery.repair_plan import TARGET, find_height
 from feitian_sim.runtime.fencing import Fence
 
 #: Timeout of transfers, as a multiple of their duration at their rate.

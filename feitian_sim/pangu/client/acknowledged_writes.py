@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content.extents import Extent
 
 #: What a chunk of the preloaded dataset holds; None when the chunk is not of the dataset.
 DatasetRule = Callable[[int], tuple[Extent, ...] | None]

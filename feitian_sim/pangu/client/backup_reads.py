@@ -24,7 +24,7 @@ from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.messages.blocks import ReadBlocks
 from feitian_sim.pangu.messages.chunks import CancelRead, PullChunk, RaceEntry, ReadCancelled
-from feitian_sim.pangu.replica_selection import ReadSender
+from feitian_sim.pangu.reads.replica_selection import ReadSender
 
 #: Address and request, by a number that the caller chooses: a server, or a piece of a stripe.
 Reads = Mapping[int, tuple[str, PullChunk | ReadBlocks]]

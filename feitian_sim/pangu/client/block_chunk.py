@@ -23,14 +23,15 @@ from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.kuafu.call import PendingCall
 from feitian_sim.kuafu.client import CallEvent
-from feitian_sim.pangu.blocks import Block, Placed, Preloaded
 from feitian_sim.pangu.client.chunk_reader import ReadPath
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.stragglers import limit_stragglers
 from feitian_sim.pangu.client.via_primary import extend_for_primary
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import Extent, checksum
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.blocks import Block, Placed, Preloaded
+from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.facts.trace import ReplicasAddressed
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
     BlocksForwarded,
@@ -47,8 +48,7 @@ from feitian_sim.pangu.messages.blocks import (
     WriteBlocks,
 )
 from feitian_sim.pangu.messages.master import ChunkPlace
-from feitian_sim.pangu.suspects import SuspectList
-from feitian_sim.pangu.trace_facts import ReplicasAddressed
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 #: The servers that have failed, empty if the version has changed; None when all have succeeded.
 Failures = tuple[int, ...] | None

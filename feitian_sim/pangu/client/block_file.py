@@ -17,9 +17,9 @@ from typing import Any
 from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.block_chunk import PIECE_BYTES, BlockCalls, BlockChunk
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryState
+from feitian_sim.pangu.facts.trace import BlocksFlushed, BlocksRead, BlocksSent, BlocksWritten, values_of
 from feitian_sim.pangu.messages.blocks import BlocksOpened, KeepFile
 from feitian_sim.pangu.messages.master import CloseFile
-from feitian_sim.pangu.trace_facts import BlocksFlushed, BlocksRead, BlocksSent, BlocksWritten, values_of
 
 
 class BlockFile:
@@ -58,7 +58,7 @@ class BlockFile:
         yield from self._calls.run("block-write", self.path, length, lambda p: self._write(offset, given, p))
 
     def preload(self, offset: int, length: int) -> Steps:
-        """Mark whole blocks as already written before the simulation started (:mod:`feitian_sim.pangu.blocks`).
+        """Mark whole blocks as already written before the simulation started (:mod:`feitian_sim.pangu.content.blocks`).
 
         This takes one request per chunk. Blocks that have been written keep their content. A file has one preloaded
         range; repeating the call changes nothing.

@@ -1,10 +1,9 @@
 """Reads a chunk for a client from the best replica, with checksums at both ends and failover.
 
-A policy orders the replicas, by default the nearest first (:mod:`feitian_sim.pangu.replica_selection`); servers that
-recently failed to answer this client come last. The server verifies the checksum before
-it sends, and the client again when the bytes arrive. A replica that fails either check is reported to the master, which
-has it replaced, and the client reads from the next. A read may be hedged or tied to a second replica
-(:mod:`.backup_reads`).
+A policy orders the replicas, by default the nearest first (:mod:`feitian_sim.pangu.reads.replica_selection`); servers
+that recently failed to answer this client come last. The server verifies the checksum before it sends, and the client
+again when the bytes arrive. A replica that fails either check is reported to the master, which has it replaced, and the
+client reads from the next. A read may be hedged or tied to a second replica (:mod:`.backup_reads`).
 """
 
 from __future__ import annotations
@@ -18,12 +17,12 @@ from feitian_sim.kuafu import CallError, CallFailed, Endpoint
 from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
 from feitian_sim.pangu.client.group_states import GroupStates
 from feitian_sim.pangu.client.retry import RetryState
-from feitian_sim.pangu.content import checksum
+from feitian_sim.pangu.content.extents import checksum
 from feitian_sim.pangu.messages.blocks import BlocksRead, ReadBlocks
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.messages.master import ChunkPlace
-from feitian_sim.pangu.replica_selection import ReadSender, Replica, ReplicaSelector, order_servers
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.reads.replica_selection import ReadSender, Replica, ReplicaSelector, order_servers
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 
 @record

@@ -21,8 +21,8 @@ from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client.lease_renewal import LeaseRenewal
 from feitian_sim.pangu.client.retry import PanguError, RetryState
-from feitian_sim.pangu.config import ClientConfig
-from feitian_sim.pangu.content import Extent, total_bytes
+from feitian_sim.pangu.config.cell import ClientConfig
+from feitian_sim.pangu.content.extents import Extent, total_bytes
 from feitian_sim.pangu.messages.chunks import (
     CommitWrite,
     OpenWrite,

@@ -28,17 +28,17 @@ from feitian_sim.pangu.client.chunk_reader import Pull, ReadPath
 from feitian_sim.pangu.client.parallel import await_outcome, run_in_parallel
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.via_primary import query_primary
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import Extent, checksum, total_bytes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import Extent, checksum, total_bytes
+from feitian_sim.pangu.content.stored_extents import StoredExtents
+from feitian_sim.pangu.content.stripes import decoded
+from feitian_sim.pangu.facts.stripes import DegradedRead
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk
 from feitian_sim.pangu.messages.master import ChunkPlace
 from feitian_sim.pangu.messages.stripes import NONE, ForwardReads, StripePlace
-from feitian_sim.pangu.piece_reads import PieceReads, Pieces
+from feitian_sim.pangu.reads.piece_reads import PieceReads, Pieces
+from feitian_sim.pangu.reads.suspects import SuspectList
 from feitian_sim.pangu.redundancy import mask_of
-from feitian_sim.pangu.stored_extents import StoredExtents
-from feitian_sim.pangu.stripe_content import decoded
-from feitian_sim.pangu.stripe_facts import DegradedRead
-from feitian_sim.pangu.suspects import SuspectList
 
 
 class CodedReads:

@@ -1,7 +1,8 @@
 """What a reader learns of placement groups from the master, if ``pangu.min_pieces`` is stated.
 
-It waits while a chunk's group is inactive (:mod:`feitian_sim.pangu.inactive_groups`). After a call has failed, it asks
-which servers are dead, as a client of Ceph gets the monitors' map, so that it does not wait for one after another.
+It waits while a chunk's group is inactive (:mod:`feitian_sim.pangu.recovery.inactive_groups`). After a call has failed,
+it asks which servers are dead, as a client of Ceph gets the monitors' map, so that it does not wait for one after
+another.
 """
 
 from __future__ import annotations
@@ -13,10 +14,10 @@ from typing import Any
 from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguRejected, RetryState
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
 from feitian_sim.pangu.messages.stripes import NONE
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 
 class GroupStates:

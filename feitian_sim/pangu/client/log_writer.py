@@ -28,13 +28,13 @@ from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected, RetryState
 from feitian_sim.pangu.client.stragglers import limit_stragglers
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import Extent, checksum
-from feitian_sim.pangu.facts import SERVICES, Operation
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import Extent, checksum
+from feitian_sim.pangu.facts.core import SERVICES, Operation
+from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, LogRecordAcknowledged, content_of
 from feitian_sim.pangu.messages.chunks import AppendLog, AppendRefused, LogAppended
 from feitian_sim.pangu.messages.master import ChunkCreated, ExtendLog, SealLog
-from feitian_sim.pangu.suspects import SuspectList
-from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, LogRecordAcknowledged, content_of
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 if TYPE_CHECKING:
     from simpy import Event

@@ -9,8 +9,8 @@ from collections import Counter
 
 from feitian_sim.hardware import Flow
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.facts import Progress
-from feitian_sim.pangu.read_locality import ReadLocality
+from feitian_sim.pangu.facts.core import Progress
+from feitian_sim.pangu.reads.locality import ReadLocality
 
 
 class OperationProgress:

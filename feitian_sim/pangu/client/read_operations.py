@@ -15,14 +15,14 @@ from feitian_sim.pangu.client.degraded_reads import CodedReads
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.parallel import run_in_parallel
 from feitian_sim.pangu.client.retry import PanguRejected, RetryState
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import CONTINUED, Extent, total_bytes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import CONTINUED, Extent, total_bytes
+from feitian_sim.pangu.content.stripe_units import count_bytes_before
+from feitian_sim.pangu.facts.trace import ChunkRead, content_of
 from feitian_sim.pangu.messages.chunks import ChunkPulled
 from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
 from feitian_sim.pangu.messages.stripes import StripePlace
-from feitian_sim.pangu.read_locality import ReadLocality
-from feitian_sim.pangu.stripe_units import count_bytes_before
-from feitian_sim.pangu.trace_facts import ChunkRead, content_of
+from feitian_sim.pangu.reads.locality import ReadLocality
 
 #: A part of a chunk: the chunk's position in the file, the offset in it, and how many bytes to read (-1: all).
 ChunkPart = tuple[int, int, int]

@@ -11,7 +11,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.kuafu.client_policy import FAIL_FAST_NS
 from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.client.progress import OperationProgress
-from feitian_sim.pangu.facts import ClientPaused
+from feitian_sim.pangu.facts.core import ClientPaused
 
 _OPEN = "the circuit breaker is open"
 #: One for each replica of a chunk. More failures in a row are not those of single replicas.

@@ -22,8 +22,9 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.parallel import await_outcome, run_in_parallel
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.via_primary import query_primary
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import CONTINUED, Extent, checksum, total_bytes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import CONTINUED, Extent, checksum, total_bytes
+from feitian_sim.pangu.content.stripes import Extents, parity_of
 from feitian_sim.pangu.dataset import cut
 from feitian_sim.pangu.messages.master import Cloned, Done
 from feitian_sim.pangu.messages.stripes import (
@@ -35,8 +36,7 @@ from feitian_sim.pangu.messages.stripes import (
     StripePlace,
     WritePiece,
 )
-from feitian_sim.pangu.stripe_content import Extents, parity_of
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 
 class StripedWrites:

@@ -23,13 +23,13 @@ from feitian_sim.pangu.client.lease_renewal import LeaseRenewal
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, RetryState
 from feitian_sim.pangu.client.striped_writes import StripedWrites
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.content import Extent, total_bytes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.content.extents import Extent, total_bytes
+from feitian_sim.pangu.facts.trace import BytesAcknowledged, BytesSent, WriteCompleted, content_of
 from feitian_sim.pangu.messages.chunks import WriteCommitted
 from feitian_sim.pangu.messages.master import AddChunk, CreateFile, CreateFileWithChunk, Leased, LeaseLast, SealChunk
 from feitian_sim.pangu.messages.stripes import AddStripe
-from feitian_sim.pangu.suspects import SuspectList
-from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, WriteCompleted, content_of
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 Extents = tuple[Extent, ...]
 

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.compiled import compiled, inlined, mix_word, unsigned, vectorized
+from feitian_sim.kernel.jit.compiled import compiled, inlined, mix_word, unsigned, vectorized
 from feitian_sim.kernel.portable_math import logs
 
 Ints = npt.NDArray[np.int64]

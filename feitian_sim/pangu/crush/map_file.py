@@ -15,8 +15,8 @@ import numpy as np
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import open_text
-from feitian_sim.kernel.value_errors import format_value_error
+from feitian_sim.kernel.settings.data_files import open_text
+from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.pangu.crush.algorithm import Ints
 from feitian_sim.pangu.crush.crush_map import Bucket, CrushMap, Operation, Pool, Step
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from feitian_sim.kernel.compiled import compiled
+from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.crush.algorithm import Disks, Floats, Ints, Mask
 
 #: The balancer stops when each disk is within so many groups of its share. Source: Ceph, ``upmap_max_deviation``.

@@ -20,7 +20,7 @@ from feitian_sim.checking.invariant import Invariant, on
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _NEVER = 1 << 62
 

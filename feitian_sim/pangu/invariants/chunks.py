@@ -11,7 +11,8 @@ from feitian_sim.checking.invariant import Invariant, on
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
-    from feitian_sim.pangu import facts, trace_facts
+    from feitian_sim.pangu.facts import core as facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _REMEDY = "add a load of kind write or append"
 

@@ -9,7 +9,7 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import Fact
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 #: Facts of work for which space is reserved.
 _WORK = (

@@ -11,12 +11,14 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.facts.trace import damaged_chunks
 from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
-from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
-    from feitian_sim.pangu import facts, stripe_facts, trace_facts
+    from feitian_sim.pangu.facts import core as facts
+    from feitian_sim.pangu.facts import stripes as stripe_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _PANGU = ("pangu",)
 

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.pangu.invariants.file_system_model import parent
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _DATASET = "/dataset/"
 _OPEN = -1

@@ -11,14 +11,15 @@ from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.pangu.facts import SERVICES, ClientPaused, Operation
+from feitian_sim.pangu.facts.core import SERVICES, ClientPaused, Operation
+from feitian_sim.pangu.facts.trace import damaged_chunks
 from feitian_sim.pangu.invariants.blocks import KnowsBlockServers
-from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
-    from feitian_sim.kernel.unfinished import Unfinished
-    from feitian_sim.pangu import facts, trace_facts
+    from feitian_sim.kernel.measures.unfinished import Unfinished
+    from feitian_sim.pangu.facts import core as facts
+    from feitian_sim.pangu.facts import trace as trace_facts
     from feitian_sim.workloads import facts as load_facts
 
 _REMEDY = "add a load of kind write or append"

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.checking.invariant import Invariant, on
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 
 class PlacementsKeepTheRule(Invariant):

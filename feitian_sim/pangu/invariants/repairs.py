@@ -9,7 +9,9 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import Fact
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import facts, stripe_facts, trace_facts
+    from feitian_sim.pangu.facts import core as facts
+    from feitian_sim.pangu.facts import stripes as stripe_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 
 class LostCopiesAreReplaced(Invariant):

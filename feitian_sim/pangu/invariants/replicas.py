@@ -12,7 +12,7 @@ from feitian_sim.pangu.invariants.file_contents import ReadsAreAsWritten
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
-    from feitian_sim.pangu import trace_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _PANGU = ("pangu",)
 _KNOWN = "has been known to be damaged"

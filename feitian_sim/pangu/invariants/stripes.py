@@ -8,7 +8,9 @@ from feitian_sim.checking.invariant import Invariant, When, on
 
 if TYPE_CHECKING:
     from feitian_sim.checking.config import CheckConfig
-    from feitian_sim.pangu import facts, stripe_facts, trace_facts
+    from feitian_sim.pangu.facts import core as facts
+    from feitian_sim.pangu.facts import stripes as stripe_facts
+    from feitian_sim.pangu.facts import trace as trace_facts
 
 _REMEDY = "chunks must be coded during the run: write whole stripes early"
 

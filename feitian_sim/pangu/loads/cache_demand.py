@@ -1,4 +1,4 @@
-"""The mean traffic of a load through the page caches, for :mod:`feitian_sim.pangu.cache_model`."""
+"""The mean traffic of a load through the page caches, for :mod:`feitian_sim.pangu.reads.cache_model`."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel.portable_math import plain_sum, powers
-from feitian_sim.pangu.cache_model import CacheDemand, sum_in_order
 from feitian_sim.pangu.loads.config import AppendLoad, MixLoad, ReadLoad, WriteLoad
+from feitian_sim.pangu.reads.cache_model import CacheDemand, sum_in_order
 from feitian_sim.workloads.popularity_config import ZipfPopularity
 
 #: The speed of a closed-loop client, which only weighs its load against others. Source: own assumption: one hard disk.

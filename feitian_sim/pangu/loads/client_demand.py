@@ -12,7 +12,7 @@ from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.location import CLIENT_RACK, select_client_machines
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu.config import KuafuConfig
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 

@@ -15,7 +15,7 @@ from feitian_sim.kernel import (
     SizeDistribution,
     written,
 )
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad, unscripted
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight

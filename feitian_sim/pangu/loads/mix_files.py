@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.pangu.loads.online_config import OnlineMix
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.rows import table_rows, text_rows, whole

@@ -15,8 +15,8 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.presets import declare_preset, expand_preset
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.presets import declare_preset, expand_preset
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import PacedLoad

@@ -41,7 +41,8 @@ from functools import partial
 from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, record
-from feitian_sim.pangu.facts import BelowMinimum, ClusterFull
+from feitian_sim.pangu.facts.core import BelowMinimum, ClusterFull
+from feitian_sim.pangu.facts.trace import ChunkClosed, LeaseGranted
 from feitian_sim.pangu.master.blocked_writes import BlockedWrites
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
@@ -67,8 +68,7 @@ from feitian_sim.pangu.messages.master import (
 )
 from feitian_sim.pangu.messages.stripes import AddStripe
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, full_servers
-from feitian_sim.pangu.suspects import STALE_BEATS, SuspectList
-from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
+from feitian_sim.pangu.reads.suspects import STALE_BEATS, SuspectList
 
 #: The ticket of an internal request of the master; its reply is discarded.
 NO_TICKET = 0

@@ -24,6 +24,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel import Stream
+from feitian_sim.pangu.facts.stripes import CodingFailed, StripeCoded
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Send
 from feitian_sim.pangu.master.log_records import ChunksReserved, StripeAdded
@@ -31,8 +32,7 @@ from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.messages.master import CloneFailed
 from feitian_sim.pangu.messages.stripes import NONE, EncodeStripe, StripeEncoded, StripePlace
 from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
-from feitian_sim.pangu.stripe_facts import CodingFailed, StripeCoded
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.reads.suspects import SuspectList
 
 #: The timeout of an attempt, as a multiple of the time that its bytes take at the coding rate.
 _TIMEOUT = 10

@@ -12,8 +12,7 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from feitian_sim.pangu.columns import Column
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.inactive_groups import InactiveGroups, can_block_writes
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.master.chunk_table import Counts, Ints, Locations
 from feitian_sim.pangu.master.effects import Effect, Log, Send
 from feitian_sim.pangu.master.leases import Leases
@@ -26,6 +25,7 @@ from feitian_sim.pangu.messages.master import FINAL_VERSION, Cloned, DropReplica
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import DISKS_FULL
+from feitian_sim.pangu.recovery.inactive_groups import InactiveGroups, can_block_writes
 from feitian_sim.runtime.failure_detector import FailureDetector
 
 

@@ -18,12 +18,12 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.pangu.blocked_backfills import Block
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen, explain_full, possible_targets
 from feitian_sim.pangu.rebalance import Move, keeps_rule
+from feitian_sim.pangu.recovery.blocked_backfills import Block
 
 #: Maximum numbers of chunks waiting for slots, and of unmovable chunks, examined before another drain gets its turn.
 _MAX_WAIT = 16

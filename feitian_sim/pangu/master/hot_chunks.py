@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from feitian_sim.pangu.facts import ChunkHot, HotCopyMade
+from feitian_sim.pangu.facts.core import ChunkHot, HotCopyMade
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
 from feitian_sim.pangu.master.legal_targets import best_targets

@@ -13,6 +13,7 @@ from functools import partial
 
 from feitian_sim.kernel import Simulation, Timer
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
+from feitian_sim.pangu.facts.trace import ChunkIssued, CloneRequested, DropRequested, MasterNotified
 from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.log_records import Record, RequestRejected
@@ -20,7 +21,6 @@ from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.trace import clone_requested, drops_requested, list_new_chunks, master_report_fact
 from feitian_sim.pangu.messages.master import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.messages.stripes import RebuildPiece
-from feitian_sim.pangu.trace_facts import ChunkIssued, CloneRequested, DropRequested, MasterNotified
 from feitian_sim.runtime.command_facts import RequestDecided
 
 #: The error returned by a master that is not the active one.

@@ -7,12 +7,12 @@ from collections.abc import Callable, Sequence
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
+from feitian_sim.pangu.config.throttle import REBUILD_PROPOSALS
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy, chosen, obeying
 from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import keeps_rule
-from feitian_sim.pangu.throttle import REBUILD_PROPOSALS
 
 
 def best_targets(

@@ -14,10 +14,11 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import Fact, Stream, Unfinished
-from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.columns import Column
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import HotCopyMade, Repair, RepairFailed
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.core import HotCopyMade, Repair, RepairFailed
+from feitian_sim.pangu.facts.moves import ReplicaMoved, SourceRead
+from feitian_sim.pangu.facts.stripes import PieceRebuilt, StripeCoded
 from feitian_sim.pangu.master.block_requests import BlockRequests
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests, SealOpenChunk
 from feitian_sim.pangu.master.chunk_table import Locations
@@ -81,13 +82,12 @@ from feitian_sim.pangu.messages.master import (
     UndeleteFile,
 )
 from feitian_sim.pangu.messages.stripes import AddStripe, CommitStripe, EncodeStripe, RebuildPiece
-from feitian_sim.pangu.move_facts import ReplicaMoved, SourceRead
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.rebalance.remapping import Remapping
-from feitian_sim.pangu.stripe_facts import PieceRebuilt, StripeCoded
+from feitian_sim.pangu.recovery import repair_limits
 from feitian_sim.runtime.failure_detector import DetectionPolicy, FailureDetector
 
 #: The timeout of a clone, as a multiple of the time that its bytes take at the repair rate.

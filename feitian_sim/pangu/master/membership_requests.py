@@ -6,12 +6,12 @@ A command becomes a record of the log, so a master that restarts in the middle o
 from __future__ import annotations
 
 from feitian_sim.kernel import Stream
+from feitian_sim.pangu.facts.moves import DrainStarted
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply
 from feitian_sim.pangu.master.log_records import RequestRejected, RequestSkipped, ServerModeSet
 from feitian_sim.pangu.master.membership import Action, Mode
 from feitian_sim.pangu.messages.master import AwaitRetirement, ChangeMembership, Done, Failed, MembershipChanged
-from feitian_sim.pangu.move_facts import DrainStarted
 from feitian_sim.runtime.command_facts import CommandApplied
 
 #: By action, the modes in which it is allowed.

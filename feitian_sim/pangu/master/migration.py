@@ -16,7 +16,17 @@ from collections.abc import Callable
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.facts import Repair
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.facts.core import Repair
+from feitian_sim.pangu.facts.moves import (
+    BalancePlanned,
+    DrainBlocked,
+    GroupsRemapped,
+    Misplaced,
+    MoveFailed,
+    ReplicaMoved,
+    ServerDrained,
+)
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
@@ -27,20 +37,10 @@ from feitian_sim.pangu.master.moves import Moves, Reason, Running
 from feitian_sim.pangu.master.repair.backfills import BackfillScheduler
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages.master import CloneChunk, Cloned, CloneFailed, Done
-from feitian_sim.pangu.move_facts import (
-    BalancePlanned,
-    DrainBlocked,
-    GroupsRemapped,
-    Misplaced,
-    MoveFailed,
-    ReplicaMoved,
-    ServerDrained,
-)
 from feitian_sim.pangu.placement.cluster_view import Ints
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 from feitian_sim.pangu.rebalance.planner import Planner
 from feitian_sim.pangu.rebalance.remapping import Remapping
-from feitian_sim.pangu.throttle import Throttle
 
 #: The timeout of a move, as a multiple of the time that its bytes take at its rate.
 _TIMEOUT = 10

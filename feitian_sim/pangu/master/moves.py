@@ -12,10 +12,10 @@ from typing import Literal
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Mask
 from feitian_sim.pangu.rebalance import Move
-from feitian_sim.pangu.throttle import Throttle
 
 Reason = Literal["balance", "drain", "misplaced"]
 

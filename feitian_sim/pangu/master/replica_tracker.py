@@ -16,7 +16,7 @@ from dataclasses import replace
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.facts import (
+from feitian_sim.pangu.facts.core import (
     ChunkAvailable,
     ChunkLost,
     ChunkUnavailable,
@@ -27,12 +27,12 @@ from feitian_sim.pangu.facts import (
     ServerDead,
     ServerReturned,
 )
+from feitian_sim.pangu.facts.moves import ServerJoined
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply
 from feitian_sim.pangu.master.legal_targets import excess, without
 from feitian_sim.pangu.messages.master import BadReplica, Done, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.messages.stripes import NONE
-from feitian_sim.pangu.move_facts import ServerJoined
 
 Ints = npt.NDArray[np.int64]
 

@@ -17,8 +17,9 @@ from dataclasses import dataclass
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel import Simulation, Timer
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu, Need
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import MasterReady, MasterStopped
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.facts.core import MasterReady, MasterStopped
+from feitian_sim.pangu.facts.trace import RecordChosen, TreeStatus
 from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.leader_term import NOT_ACTIVE, LeaderTerm
 from feitian_sim.pangu.master.log_records import Record
@@ -29,7 +30,7 @@ from feitian_sim.pangu.master.trace import record_chosen, tree_fact
 from feitian_sim.pangu.messages import blocks as block_messages
 from feitian_sim.pangu.messages import master as messages
 from feitian_sim.pangu.messages import stripes as stripe_messages
-from feitian_sim.pangu.permissions import (
+from feitian_sim.pangu.messages.permissions import (
     BE_SERVER,
     CHANGE_MEMBERSHIP,
     CREATE_FILE,
@@ -42,7 +43,6 @@ from feitian_sim.pangu.permissions import (
     START_FILE,
     WRITE_FILE,
 )
-from feitian_sim.pangu.trace_facts import RecordChosen, TreeStatus
 from feitian_sim.replog import Group, ReplicatedLog
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection

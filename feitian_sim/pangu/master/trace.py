@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 from typing import assert_never
 
+from feitian_sim.pangu.facts.trace import CloneRequested, DropRequested, MasterNotified, RecordChosen, TreeStatus
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Send
 from feitian_sim.pangu.master.legal_targets import stays_in_rack
@@ -38,7 +39,6 @@ from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.messages.master import BadReplica, CloneChunk, Holdings, ReplicasGone
 from feitian_sim.pangu.messages.stripes import NONE, EncodeStripe, RebuildPiece, StripeAllocated
 from feitian_sim.pangu.redundancy import mask_of
-from feitian_sim.pangu.trace_facts import CloneRequested, DropRequested, MasterNotified, RecordChosen, TreeStatus
 
 
 def record_chosen(member: str, index: int, record: Record) -> RecordChosen:

@@ -11,7 +11,7 @@ from dataclasses import field, replace
 
 from feitian_sim.hardware import Flow, TrafficClass
 from feitian_sim.kernel import record
-from feitian_sim.pangu.content import Extent, rotten
+from feitian_sim.pangu.content.extents import Extent, rotten
 
 
 class WritePipeline:

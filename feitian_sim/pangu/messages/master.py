@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.facts import MOVE, REPAIR, REPAIR_READ
+from feitian_sim.pangu.facts.core import MOVE, REPAIR, REPAIR_READ
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.messages.stripes import StripePlace
 
@@ -417,7 +417,7 @@ class Heartbeat:
     working_disks: int = 1
     sent_ns: int = 0
     failed_disks: tuple[int, ...] = ()
-    #: See :func:`feitian_sim.pangu.room.stops_all_writes`.
+    #: See :func:`feitian_sim.pangu.placement.room.stops_all_writes`.
     stops_all_writes: bool = False
 
 

@@ -8,7 +8,7 @@ from dataclasses import field
 from feitian_sim.hardware import Flow, TrafficClass
 from feitian_sim.kernel import ScenarioError, record
 from feitian_sim.kernel.plugin_errors import place_of
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content.extents import Extent
 from feitian_sim.pangu.messages.chunks import PullChunk
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
-from feitian_sim.pangu.facts import RacedRead
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
+from feitian_sim.pangu.facts.core import RacedRead
 
 
 def _extra_disk_reads(tables: Tables) -> Measured:

@@ -6,11 +6,11 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Metric, Tables, ratio
-from feitian_sim.pangu.facts import AtRisk, RepairConditions, RepairLimited, ServerDead
+from feitian_sim.kernel.measures.metric import Metric, Tables, ratio
+from feitian_sim.pangu.facts.core import AtRisk, RepairConditions, RepairLimited, ServerDead
+from feitian_sim.pangu.facts.moves import Balance
 from feitian_sim.pangu.metrics.recovery import DETECTIONS, find_risk_periods_s, list_detections_s
-from feitian_sim.pangu.move_facts import Balance
-from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, WAITS, Limit, compute_shares
+from feitian_sim.pangu.recovery.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, WAITS, Limit, compute_shares
 
 #: What keeps a loss undetected.
 TIMEOUT, SCAN, SCRUB = RISK_LIMITS = (

@@ -8,8 +8,8 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.columns import peek, select
-from feitian_sim.kernel.metric import (
+from feitian_sim.kernel.measures.columns import peek, select
+from feitian_sim.kernel.measures.metric import (
     AtLeast,
     Column,
     Durations,
@@ -21,8 +21,8 @@ from feitian_sim.kernel.metric import (
     largest,
     rows,
 )
-from feitian_sim.kernel.request_bins import BIN_SUFFIX, request_count, weights, with_bins
-from feitian_sim.kernel.request_latency import (
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, request_count, weights, with_bins
+from feitian_sim.kernel.measures.request_latency import (
     FAILURES_COUNT,
     find_load_periods,
     find_loads,
@@ -31,8 +31,8 @@ from feitian_sim.kernel.request_latency import (
     request_latencies,
     sum_within,
 )
-from feitian_sim.kernel.shortfall import mark_shortened
-from feitian_sim.pangu.facts import SERVICES
+from feitian_sim.kernel.measures.shortfall import mark_shortened
+from feitian_sim.pangu.facts.core import SERVICES
 from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,

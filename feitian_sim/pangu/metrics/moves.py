@@ -8,7 +8,18 @@ from math import fsum
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Column, Floats, Measured, Metric, Tables, count, largest, lasted, rows
+from feitian_sim.kernel.measures.metric import (
+    AtLeast,
+    Column,
+    Floats,
+    Measured,
+    Metric,
+    Tables,
+    count,
+    largest,
+    lasted,
+    rows,
+)
 
 _MOVE = "pangu.move"
 _BATCH = "pangu.move_batch"

@@ -7,13 +7,13 @@ from math import inf
 
 import numpy as np
 
-from feitian_sim.kernel.incident import Effect, Period, find_first_cut_s, join_periods
-from feitian_sim.kernel.metric import Column, Floats, Tables, list_failovers
-from feitian_sim.kernel.request_bins import with_bins
-from feitian_sim.pangu.facts import MasterReady, MasterStopped, ServerDead
+from feitian_sim.kernel.measures.incident import Effect, Period, find_first_cut_s, join_periods
+from feitian_sim.kernel.measures.metric import Column, Floats, Tables, list_failovers
+from feitian_sim.kernel.measures.request_bins import with_bins
+from feitian_sim.pangu.facts.core import MasterReady, MasterStopped, ServerDead
+from feitian_sim.pangu.facts.moves import Misplaced
 from feitian_sim.pangu.metrics import recovery
 from feitian_sim.pangu.metrics.moves import summarize_moves
-from feitian_sim.pangu.move_facts import Misplaced
 from feitian_sim.runtime.segment_stats import attribute_times_s
 from feitian_sim.runtime.trigger_times import list_trigger_starts_s
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.intervals import merged
-from feitian_sim.kernel.metric import AtLeast, Column, Tables, rows
-from feitian_sim.pangu.facts import (
+from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Tables, rows
+from feitian_sim.pangu.facts.core import (
     REPAIR,
     AtRisk,
     MasterReady,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, lasted, ratio
-from feitian_sim.kernel.request_bins import request_count, with_bins
+from feitian_sim.kernel.measures.metric import Column, Measured, Metric, Tables, lasted, ratio
+from feitian_sim.kernel.measures.request_bins import request_count, with_bins
 from feitian_sim.pangu.metrics.core import latencies, repair_total
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"

@@ -9,8 +9,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware import Machine
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.room import stops_all_writes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.placement.room import stops_all_writes
 
 
 class DiskUse:

@@ -22,9 +22,9 @@ from feitian_sim.hardware.facts import (
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedFile, AcknowledgedWrites
-from feitian_sim.pangu.content import Extent, total_bytes
+from feitian_sim.pangu.content.extents import Extent, total_bytes
 from feitian_sim.pangu.dataset import round_up
-from feitian_sim.pangu.facts import (
+from feitian_sim.pangu.facts.core import (
     AcknowledgedFiles,
     ChunkStatus,
     Redundancy,
@@ -32,21 +32,9 @@ from feitian_sim.pangu.facts import (
     Shortage,
     Survival,
 )
-from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
-from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.namespace import NamespaceError
-from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.trace import tree_fact
-from feitian_sim.pangu.messages.stripes import NONE
-from feitian_sim.pangu.move_facts import Balance, FullestDisk
-from feitian_sim.pangu.observer.disk_use import DiskUse
-from feitian_sim.pangu.observer.intact_count import ServerShare
-from feitian_sim.pangu.observer.masters import Masters
-from feitian_sim.pangu.observer.risk import RiskObserver
-from feitian_sim.pangu.observer.shortfall import Shortfall
-from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
-from feitian_sim.pangu.stripe_facts import PieceDropped, Space
-from feitian_sim.pangu.trace_facts import (
+from feitian_sim.pangu.facts.moves import Balance, FullestDisk
+from feitian_sim.pangu.facts.stripes import PieceDropped, Space
+from feitian_sim.pangu.facts.trace import (
     AcknowledgedLoss,
     DamageSurveyed,
     ReplicaDropped,
@@ -54,6 +42,18 @@ from feitian_sim.pangu.trace_facts import (
     SpaceStatus,
     damaged_chunks,
 )
+from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
+from feitian_sim.pangu.master.context import MasterContext
+from feitian_sim.pangu.master.namespace import NamespaceError
+from feitian_sim.pangu.master.replicated_state import MasterState
+from feitian_sim.pangu.master.trace import tree_fact
+from feitian_sim.pangu.messages.stripes import NONE
+from feitian_sim.pangu.observer.disk_use import DiskUse
+from feitian_sim.pangu.observer.intact_count import ServerShare
+from feitian_sim.pangu.observer.masters import Masters
+from feitian_sim.pangu.observer.risk import RiskObserver
+from feitian_sim.pangu.observer.shortfall import Shortfall
+from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
 
 Ints = npt.NDArray[np.int64]
 _MachineFact = MachineCrashed | MachineRestarted | MachineSwitchedOff | MachineSwitchedOn

@@ -7,9 +7,9 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.facts import Repair
+from feitian_sim.pangu.facts.core import Repair
+from feitian_sim.pangu.facts.moves import Misplaced
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.move_facts import Misplaced
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.placement.own_rule import count_misplaced
 from feitian_sim.pangu.placement.policy import Ints

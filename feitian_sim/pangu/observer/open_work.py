@@ -1,4 +1,4 @@
-"""Reports a Pangu cluster's unfinished work at the end of the run (:mod:`feitian_sim.kernel.unfinished`).
+"""Reports a Pangu cluster's unfinished work at the end of the run (:mod:`feitian_sim.kernel.measures.unfinished`).
 
 A master knows its own repairs and moves, but by the end it may be down, or replaced by a master that does not know them.
 So this observer remembers the work that the last master had in progress.
@@ -10,13 +10,20 @@ from collections.abc import Iterable, Iterator
 
 from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted, Traffic
 from feitian_sim.kernel import Simulation, Unfinished
-from feitian_sim.pangu.facts import CorruptionFound, CorruptionRepaired, MasterReady, MasterStopped, Repair, ServerDead
+from feitian_sim.pangu.facts.core import (
+    CorruptionFound,
+    CorruptionRepaired,
+    MasterReady,
+    MasterStopped,
+    Repair,
+    ServerDead,
+)
+from feitian_sim.pangu.facts.moves import ReplicaMoved, ServerDrained
+from feitian_sim.pangu.facts.stripes import StripeCoded
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.move_facts import ReplicaMoved, ServerDrained
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.risk import RiskObserver
-from feitian_sim.pangu.stripe_facts import StripeCoded
 
 _TRANSFERS = {Repair.kind: "repair", ServerDrained.kind: "drain", StripeCoded.kind: "coding"}
 

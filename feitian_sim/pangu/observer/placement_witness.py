@@ -12,17 +12,17 @@ from collections.abc import Collection, Sequence
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import Repair, RepairFailed
+from feitian_sim.pangu.facts.core import Repair, RepairFailed
+from feitian_sim.pangu.facts.moves import DiskMoved, ReplicaMoved
+from feitian_sim.pangu.facts.stripes import StripeCoded
+from feitian_sim.pangu.facts.trace import PiecesOnDisks, PlacementMade
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.move_facts import DiskMoved, ReplicaMoved
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.pangu import PanguPlacement
 from feitian_sim.pangu.placement.policy import DistinctRacksPlacement
+from feitian_sim.pangu.placement.room import measure_room
 from feitian_sim.pangu.placement.rule import SpreadRule
-from feitian_sim.pangu.room import measure_room
-from feitian_sim.pangu.stripe_facts import StripeCoded
-from feitian_sim.pangu.trace_facts import PiecesOnDisks, PlacementMade
 
 #: For each level of a rule, the attribute of a machine that names its domain.
 _LEVELS = {"zone": "zone", "power_domain": "power_domain", "rack": "rack_name", "machine": "name"}

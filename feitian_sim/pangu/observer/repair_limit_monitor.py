@@ -5,9 +5,9 @@ from __future__ import annotations
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu import repair_limits as limits
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.observer.masters import Masters
+from feitian_sim.pangu.recovery import repair_limits as limits
 
 
 class RepairLimitMonitor:

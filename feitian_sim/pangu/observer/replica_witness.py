@@ -13,11 +13,8 @@ from functools import partial
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import Ints, LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.content import checksum
-from feitian_sim.pangu.master.namespace import NamespaceError
-from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.observer.masters import Masters
-from feitian_sim.pangu.trace_facts import (
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.facts.trace import (
     BlocksFlushed,
     BlocksHeld,
     ChunkClosed,
@@ -29,6 +26,9 @@ from feitian_sim.pangu.trace_facts import (
     content_of,
     values_of,
 )
+from feitian_sim.pangu.master.namespace import NamespaceError
+from feitian_sim.pangu.master.replicated_state import MasterState
+from feitian_sim.pangu.observer.masters import Masters
 
 
 class ReplicaWitness:

@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import AtRisk, BelowMinimum, MasterReady, MasterStopped, RedundancyChanged, Unserved
+from feitian_sim.pangu.facts.core import AtRisk, BelowMinimum, MasterReady, MasterStopped, RedundancyChanged, Unserved
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.intact_count import IntactCount
 from feitian_sim.pangu.observer.shortfall import Minimum

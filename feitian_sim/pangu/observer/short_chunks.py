@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import ShortChunks
+from feitian_sim.pangu.facts.core import ShortChunks
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content.extents import Extent
+from feitian_sim.pangu.content.stripes import decoded, sealed_part
+from feitian_sim.pangu.facts.stripes import StripeStatus
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.messages.stripes import NONE, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.stripe_content import decoded, sealed_part
-from feitian_sim.pangu.stripe_facts import StripeStatus
 
 
 class StripeOnDisks:

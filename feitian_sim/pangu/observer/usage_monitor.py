@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.utilization import measure_link_busy_s
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.copy_meter import CopyMeter, emit_copy_usage
+from feitian_sim.pangu.facts.moves import CopyUsage
 from feitian_sim.pangu.master.moves import Reason
 from feitian_sim.pangu.master.repair.backfills import BackfillScheduler
-from feitian_sim.pangu.move_facts import CopyUsage
 from feitian_sim.pangu.observer.masters import Masters
-from feitian_sim.pangu.repair_limits import CLUSTER_SLOTS, NONE, SERVER_SLOTS, STARTS
+from feitian_sim.pangu.recovery.copy_meter import CopyMeter, emit_copy_usage
+from feitian_sim.pangu.recovery.repair_limits import CLUSTER_SLOTS, NONE, SERVER_SLOTS, STARTS
 
 _REASONS: tuple[Reason, ...] = ("drain", "balance")
 

@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.compiled import allocating, compiled
+from feitian_sim.kernel.jit.compiled import allocating, compiled
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Sampling, Servers
 from feitian_sim.pangu.placement.rule import BITS, ILLEGAL, LEVELS, NEVER, SpreadRule, domains

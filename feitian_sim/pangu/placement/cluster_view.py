@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.room import compute_headroom
-from feitian_sim.pangu.throttle import BASE_RATE_BPS, compute_default_rate_bps
+from feitian_sim.pangu.config.throttle import BASE_RATE_BPS, compute_default_rate_bps
+from feitian_sim.pangu.placement.room import compute_headroom
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.machine import Machine

@@ -22,7 +22,7 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 
 #: Attempts of :func:`other_rank`, after which a piece takes the first disk that its stripe does not use.
 ATTEMPTS = 64

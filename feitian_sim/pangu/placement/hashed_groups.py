@@ -14,7 +14,7 @@ import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.listed_groups import ListedGroups
+from feitian_sim.pangu.config.listed_groups import ListedGroups
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView

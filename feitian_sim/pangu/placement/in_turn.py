@@ -6,7 +6,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.compiled import allocating, compiled, floats, inlined, ints, unsigned
+from feitian_sim.kernel.jit.compiled import allocating, compiled, floats, inlined, ints, unsigned
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers
 

@@ -7,7 +7,7 @@ from functools import cached_property
 import numpy as np
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.pangu.listed_groups import ListedGroups
+from feitian_sim.pangu.config.listed_groups import ListedGroups
 from feitian_sim.pangu.placement.cluster_map import Base, ClusterMap
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers, all_differ
 

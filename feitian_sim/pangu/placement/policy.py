@@ -28,7 +28,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu.listed_groups import ListedGroups
+    from feitian_sim.pangu.config.listed_groups import ListedGroups
     from feitian_sim.pangu.placement.group_map import GroupMap
 
 _RULES = ("place_many", "place", "next_server")

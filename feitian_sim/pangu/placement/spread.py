@@ -35,7 +35,7 @@ from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu.config import PanguConfig
+    from feitian_sim.pangu.config.cell import PanguConfig
 
 __all__ = ["SpreadRule", "home_policies", "home_rules", "rule_for", "under_rule", "with_spread"]
 

@@ -9,8 +9,8 @@ from itertools import filterfalse, islice, tee
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.pangu.placement.room import compute_headroom
 from feitian_sim.pangu.rebalance.rebalancer import Ints, Move, Situation, keeps_rule
-from feitian_sim.pangu.room import compute_headroom
 
 Floats = npt.NDArray[np.float64]
 #: Maximum number of a server's chunks that are examined to find one that may go to a given target.

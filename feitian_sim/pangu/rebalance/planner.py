@@ -14,7 +14,7 @@ import numpy as np
 
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.plugin_errors import invalid_result
-from feitian_sim.pangu.move_facts import BalancePlanned
+from feitian_sim.pangu.facts.moves import BalancePlanned
 from feitian_sim.pangu.placement.cluster_view import ClusterView, Ints
 from feitian_sim.pangu.rebalance.rebalancer import FailedPairs, Move, Rebalancer, Situation
 from feitian_sim.pangu.rebalance.remapping import Remapping

@@ -18,10 +18,10 @@ import numpy.typing as npt
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Stream, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
+from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementPolicy
-from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
 
 Ints = npt.NDArray[np.int64]
 _MAX_BUDGET_BYTES = 1 << 62

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 
 #: Below this fill, results that depend on the fill get a warning. Assumption: clusters in production are fuller.
 LOW_FILL = 0.25

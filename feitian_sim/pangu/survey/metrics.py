@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
 
 _NEEDS = ("pangu.survey", "pangu.dataset")
 _LAYOUT, _BURST = "pangu.layout_surveyed", "pangu.burst_surveyed"

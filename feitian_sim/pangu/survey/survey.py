@@ -18,9 +18,9 @@ import numpy.typing as npt
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation, Stream
-from feitian_sim.pangu.config import PanguConfig, SurveyConfig
+from feitian_sim.pangu.config.cell import PanguConfig, SurveyConfig
 from feitian_sim.pangu.dataset import Dataset, dealt_disks, group_lengths, laid_out, preloaded_disks
-from feitian_sim.pangu.facts import BurstSurveyed, LayoutSurveyed
+from feitian_sim.pangu.facts.core import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers

@@ -13,7 +13,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.tables import Column
+from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.console.packing import Packed, Packer
 from feitian_sim.report.machine_views import Ints
 from feitian_sim.report.stored_run import StoredRun, failed, is_routine

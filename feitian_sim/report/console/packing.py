@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.tables import Column
+from feitian_sim.kernel.measures.tables import Column
 
 #: The largest whole number whose differences JavaScript holds exactly.
 _MAX_EXACT = 2**52

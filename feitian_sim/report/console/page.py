@@ -17,8 +17,8 @@ import numpy as np
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
 from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.experiments.results.confinement import child, output_file
+from feitian_sim.kernel.measures.request_bins import binned_kinds
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.request_bins import binned_kinds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of

@@ -11,7 +11,7 @@ from functools import wraps
 from types import MappingProxyType
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAIR_TIMES, THROUGHPUTS
-from feitian_sim.kernel.shortfall import find_shortfall, format_remedy, read_shortfalls
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy, read_shortfalls
 from feitian_sim.report import overlays, shown_distributions
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import ace as pages

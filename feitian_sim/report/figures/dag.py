@@ -11,7 +11,7 @@ from matplotlib.lines import Line2D
 from matplotlib.patheffects import withStroke
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 import numpy as np
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.kernel.metric import AtLeast, kind_of, without_kind
+from feitian_sim.kernel.measures.metric import AtLeast, kind_of, without_kind
 from feitian_sim.report.axis_units import PERCENT, Scale, scale_of
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.run_data import RunData

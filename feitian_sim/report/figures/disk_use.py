@@ -8,7 +8,7 @@ from dataclasses import replace
 import numpy as np
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.kernel.metric import Column
+from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.report.axis_units import PERCENT, Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
-from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import PERCENT, Scale, amount, run_time
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted

@@ -7,8 +7,8 @@ from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FixedLocator, NullFormatter
 
+from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.jobs import all_attempts_of, most_eventful_job

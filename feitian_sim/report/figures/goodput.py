@@ -6,10 +6,10 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.columns import peek, row_count, select
-from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.columns import peek, row_count, select
+from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.report.axis_units import Scale, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from feitian_sim.kernel.columns import among, peek
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.tables import Column
+from feitian_sim.kernel.measures.columns import among, peek
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.tables import Column
 
 if TYPE_CHECKING:
     import networkx as nx

@@ -9,7 +9,7 @@ from weakref import WeakKeyDictionary
 
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.incident import Timeline
+from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.report import overlays
 from feitian_sim.report.figure_builder import Drawing, Omitted, get_active_layout
 from feitian_sim.report.run_curves import RunCurves

@@ -7,7 +7,7 @@ from types import MappingProxyType
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Column, Tables
+from feitian_sim.kernel.measures.metric import Column, Tables
 from feitian_sim.report.axis_units import PERCENT
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData

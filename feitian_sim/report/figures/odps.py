@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 from matplotlib.lines import Line2D
 
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.report.axis_units import PERCENT
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.run_data import RunData

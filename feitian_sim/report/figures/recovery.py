@@ -8,8 +8,8 @@ import numpy as np
 
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS
-from feitian_sim.kernel.incident import CUTTING_EFFECTS, Period, Trigger
-from feitian_sim.kernel.shortfall import find_shortfall, read_shortfalls
+from feitian_sim.kernel.measures.incident import CUTTING_EFFECTS, Period, Trigger
+from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.loads import RunVariants

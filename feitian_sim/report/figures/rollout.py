@@ -10,7 +10,7 @@ import numpy as np
 from matplotlib.patches import Patch
 
 from feitian_sim.experiments.results.rollout_history import fact_rows
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.versions import version_numbers
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted

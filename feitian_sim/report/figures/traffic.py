@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Column, rows
+from feitian_sim.kernel.measures.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import rate, round_window_s
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted

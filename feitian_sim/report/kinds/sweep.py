@@ -12,8 +12,8 @@ from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.experiments.studies.study import create_points
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_labelled, format_quantity, format_row
-from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.run_data import read_document

@@ -14,7 +14,7 @@ from rich.padding import Padding
 from rich.table import Table as RichTable
 from rich.text import Text as RichText
 
-from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import attach_diagnostics
 from feitian_sim.report.model import Listing, Priority, Report, Section, Table, Text

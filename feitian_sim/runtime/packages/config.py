@@ -7,8 +7,8 @@ from typing import Annotated
 from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.knobs import Interval, OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 
 
 class UnpackConfig(StrictModel):

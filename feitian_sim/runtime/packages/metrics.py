@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
 
 
 def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Metric]:

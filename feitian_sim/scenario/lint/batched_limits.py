@@ -7,13 +7,13 @@ from typing import Any
 
 from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.memory_limits import MemoryLimit, memory_limits
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys

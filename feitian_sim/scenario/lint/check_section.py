@@ -10,12 +10,12 @@ from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.pangu.lint import uses_blocks
+from feitian_sim.pangu.lint.rules import uses_blocks
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.quorums import tolerated_members
+from feitian_sim.scenario.plugins.quorums import tolerated_members
 from feitian_sim.scenario.renamed import new_name
 from feitian_sim.scenario.roles import log_sizes
 

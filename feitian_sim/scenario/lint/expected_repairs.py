@@ -9,8 +9,8 @@ from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import SECOND, Simulation, Stream
-from feitian_sim.pangu.lint import chunk_count
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.roles import roles
 

@@ -18,7 +18,7 @@ from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import MAX_EXACT_EPISODES, VariationConfig
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kuafu import ClientPolicyConfig, KuafuConfig
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.block_trace_config import BlockTraceLoad
 from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix

@@ -8,7 +8,7 @@ from typing import Any
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.load_kinds import KINDS, kind_of

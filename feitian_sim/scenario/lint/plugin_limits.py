@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterable, Iterator
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.policy import is_vectorised
-from feitian_sim.scenario.components import list_replaced
-from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.plugins.components import list_replaced
+from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.roles import list_absent
 from feitian_sim.workloads.custom import is_controller
 

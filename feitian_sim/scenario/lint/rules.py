@@ -16,16 +16,15 @@ from feitian_sim.faults.targets import target_problems
 from feitian_sim.faults.traces.replay import check_trace
 from feitian_sim.faults.triggers import name_problem
 from feitian_sim.hardware.inventory import matches
-from feitian_sim.kernel.metric import Metric, kind_of, without_kind
+from feitian_sim.kernel.measures.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
-from feitian_sim.pangu.spread_lint import rule_of, wants_racks, widest_group
+from feitian_sim.pangu.lint.spread import rule_of, wants_racks, widest_group
 from feitian_sim.runtime.lint import KeyPath, LintRule, shortened
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import design_rows
-from feitian_sim.scenario.custom_items import instantiate_for_lint, requests_are_generators, spares_exist
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.lint.batched_limits import list_simulated, simulates_role
 from feitian_sim.scenario.lint.check_section import check_is_possible
@@ -49,8 +48,9 @@ from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.scenario.plugins.custom_items import instantiate_for_lint, requests_are_generators, spares_exist
+from feitian_sim.scenario.plugins.quorums import quorums_intersect, tolerated_members
 from feitian_sim.scenario.policy_choice import policies_are_known
-from feitian_sim.scenario.quorums import quorums_intersect, tolerated_members
 from feitian_sim.scenario.renamed import new_operation
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, bare_machines, find_fault_places, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS

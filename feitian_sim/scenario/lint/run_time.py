@@ -13,11 +13,11 @@ from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.subsystem import resolved
-from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.scenario.plugins.custom_load_code import LoadCode
 from feitian_sim.workloads.custom import is_controller
 
 _SLOW_S = 600

@@ -13,11 +13,11 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import Distribution
-from feitian_sim.kernel.metric import Floats
+from feitian_sim.kernel.measures.metric import Floats
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
-from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
+from feitian_sim.pangu.lint.rules import file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath

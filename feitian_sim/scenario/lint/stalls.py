@@ -8,8 +8,8 @@ from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
+from feitian_sim.pangu.lint.spread import rule_of, wants_racks
 from feitian_sim.pangu.redundancy import Replication
-from feitian_sim.pangu.spread_lint import rule_of, wants_racks
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import roles

@@ -9,7 +9,7 @@ from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.quorums import custom_logs
+from feitian_sim.scenario.plugins.quorums import custom_logs
 from feitian_sim.scenario.roles import roles
 
 

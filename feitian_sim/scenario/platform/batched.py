@@ -23,10 +23,10 @@ from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import SECOND, FactTables, ScenarioError, Simulation, no_collection
-from feitian_sim.kernel.data_files import find_data_file
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.units import YEAR
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.batched.accounts import BatchedAccounts
@@ -55,14 +55,14 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import ScenarioProblems
-from feitian_sim.scenario.components import create_replacements
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.layouts import place_dataset, release_layout
 from feitian_sim.scenario.platform.warmup import find_busy_start_ns, warmup_ends_ns
-from feitian_sim.scenario.plugin_snapshot import PluginSnapshot
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins.components import create_replacements
+from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.snapshot import PluginSnapshot
 from feitian_sim.scenario.roles import MASTER_ROLE, list_absent, list_spares, roles
 
 #: Groups that are put on their disks in one step.
@@ -101,7 +101,7 @@ class Outcome:
     disks: Column | None = None
     #: For each of ``losses``, the number of newly lost groups. A lost stripe may lose more chunks later.
     lost_groups: tuple[int, ...] = ()
-    #: The time for which repair ran, or waited for each reason (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
+    #: The time for which repair ran, or waited for each reason (:data:`feitian_sim.pangu.recovery.repair_limits.LIMITS`).
     limit_durations_s: tuple[float, ...] = ()
     #: Bytes that repairs, and moves of misplaced pieces, sent between zones.
     cross_zone_bytes: int = 0

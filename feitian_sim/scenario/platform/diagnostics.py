@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel import FactTables
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, create_warning
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_degraded, create_warning
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.phrases import format_list
+from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED, Refined, format_remedy, read_shortfalls
 from feitian_sim.kernel.number_format import format_number
-from feitian_sim.kernel.phrases import format_list
-from feitian_sim.kernel.shortfall import SAMPLE_REFINED, Refined, format_remedy, read_shortfalls
 from feitian_sim.runtime.overload_metrics import recovery_of, trigger_times_s
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario

@@ -20,10 +20,10 @@ import numpy as np
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import Fact, Simulation
-from feitian_sim.kernel.plugin_metrics import PluginSample
+from feitian_sim.kernel.measures.plugin_metrics import PluginSample
 from feitian_sim.pangu.batched.table.fills import FillEstimator
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement.cluster_map import ClusterMap
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.shared_maps import get_shared_maps, sharing_maps
@@ -31,7 +31,7 @@ from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.survey.survey import survey
 from feitian_sim.scenario.lint.batched_limits import max_jobs, tables_of_run
 from feitian_sim.scenario.load import Loaded
-from feitian_sim.scenario.plugin_transfer import FrozenState, PluginTransfer
+from feitian_sim.scenario.plugins.transfer import FrozenState, PluginTransfer
 
 #: The keys of ``pangu`` that matter only after placing, or only through the weight of a row.
 _LATER_KEYS = {"request_budget", "max_pieces", "scrub", "survey"}

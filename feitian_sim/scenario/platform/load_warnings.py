@@ -10,12 +10,12 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import SECOND, FactTables
-from feitian_sim.kernel.columns import peek
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.columns import peek
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.request_bins import binned_kinds, request_count, weights, with_bins
+from feitian_sim.kernel.measures.request_latency import dropped_arrivals, has_requests, loads_of
 from feitian_sim.kernel.number_format import counted, format_seconds
-from feitian_sim.kernel.request_bins import binned_kinds, request_count, weights, with_bins
-from feitian_sim.kernel.request_latency import dropped_arrivals, has_requests, loads_of
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, resolved
 from feitian_sim.scenario.lint.loads import load_names

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.shortfall import Refined, Shortfall, find_shortfall
+from feitian_sim.kernel.measures.shortfall import Refined, Shortfall, find_shortfall
 from feitian_sim.pangu.batched.shortfalls import choose_refined_size
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.load import Loaded

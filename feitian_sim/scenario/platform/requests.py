@@ -7,11 +7,11 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel import FactTables
-from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.request_bins import binned_kinds, with_bins
-from feitian_sim.kernel.request_latency import has_requests, loads_of
-from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
-from feitian_sim.pangu.facts import Progress
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.request_bins import binned_kinds, with_bins
+from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
+from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
+from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.workloads.facts import RequestEnded

@@ -7,7 +7,7 @@ from itertools import pairwise
 from typing import Any
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.facts import Crowd, Trigger

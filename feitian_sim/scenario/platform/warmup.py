@@ -11,9 +11,9 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import find_load_periods
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.request_latency import find_load_periods
 from feitian_sim.scenario.model import Scenario
 
 _WINDOWS = 1000

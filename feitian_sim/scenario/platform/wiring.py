@@ -39,15 +39,15 @@ from feitian_sim.kernel import (
     less_collection,
     no_collection,
 )
-from feitian_sim.kernel.causes import CausalSimulation, Causes
-from feitian_sim.kernel.data_files import find_data_file
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, format_warnings, sort_diagnostics
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
-from feitian_sim.kernel.metric import Tables, measure, measure_kinds
-from feitian_sim.kernel.plugin_metrics import list_plugin_metrics
-from feitian_sim.kernel.shortfall import Refined, Shortfall, drop_withheld, read_shortfalls
-from feitian_sim.kernel.unfinished import Violated
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, format_warnings, sort_diagnostics
+from feitian_sim.kernel.measures.metric import Tables, measure, measure_kinds
+from feitian_sim.kernel.measures.plugin_metrics import list_plugin_metrics
+from feitian_sim.kernel.measures.shortfall import Refined, Shortfall, drop_withheld, read_shortfalls
+from feitian_sim.kernel.measures.unfinished import Violated
+from feitian_sim.kernel.settings.data_files import find_data_file
+from feitian_sim.kernel.tracing.causes import CausalSimulation, Causes
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -59,10 +59,6 @@ from feitian_sim.runtime.health import diagnose_conditions
 from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import building_order, resolved
-from feitian_sim.scenario.components import DEFAULT, create_replacements, list_components, list_replaced
-from feitian_sim.scenario.custom_items import instantiate
-from feitian_sim.scenario.custom_load_code import LoadCode
-from feitian_sim.scenario.custom_parts import with_bound_policies
 from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import (
     check_memory,
@@ -91,7 +87,11 @@ from feitian_sim.scenario.platform.warmup import (
     sample_times_ns,
     warmup_ends_ns,
 )
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins.components import DEFAULT, create_replacements, list_components, list_replaced
+from feitian_sim.scenario.plugins.custom_items import instantiate
+from feitian_sim.scenario.plugins.custom_load_code import LoadCode
+from feitian_sim.scenario.plugins.custom_parts import with_bound_policies
+from feitian_sim.scenario.plugins.loader import blaming
 from feitian_sim.scenario.roles import bare_machines, list_spares, machines_added_later, roles
 from feitian_sim.workloads.custom import is_controller
 

@@ -1,7 +1,7 @@
 """``extends: other.yaml``: defines a scenario by its differences from another scenario.
 
 The name is relative to the extending file, or that of a preset: a fragment that makes Pangu behave like another system.
-The file is a layer over what it extends: see :mod:`feitian_sim.kernel.merge`.
+The file is a layer over what it extends: see :mod:`feitian_sim.kernel.settings.merge`.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from feitian_sim.kernel.data_files import is_within
 from feitian_sim.kernel.problem import DICT_NAME, Problem
-from feitian_sim.kernel.value_errors import describe
+from feitian_sim.kernel.settings.data_files import is_within
+from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.in_memory import InMemory, Origin

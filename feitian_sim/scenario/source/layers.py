@@ -1,4 +1,4 @@
-"""Applies the rule of :mod:`feitian_sim.kernel.merge` to a scenario, and tracks where each value is written."""
+"""Applies the rule of :mod:`feitian_sim.kernel.settings.merge` to a scenario, and tracks where each value is written."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from typing import Any, get_args
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, MergeSchema, OneValue, merge
 from feitian_sim.kernel.problem import Position
+from feitian_sim.kernel.settings.merge import KIND, PRESET, REPLACE, MergeSchema, OneValue, merge
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.scenario.source.schema_walk import Branch, branches, field_names, inner
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
@@ -93,7 +93,7 @@ class KeySchema(MergeSchema):
 
 
 def is_one_value(branch: Branch) -> bool:
-    """Return whether a type is marked as :class:`~feitian_sim.kernel.merge.OneValue`."""
+    """Return whether a type is marked as :class:`~feitian_sim.kernel.settings.merge.OneValue`."""
     return issubclass(branch.model, OneValue) if branch.model else any(mark is OneValue for mark in branch.metadata)
 
 

@@ -4,7 +4,7 @@ The value is YAML. Optional sections that the file leaves out are created as nee
 appends to the list. A key that contains a dot is written ``sweep['pangu.placement']``. The key is validated with the rest
 of the scenario, and its problems read ``--set key: message``.
 
-An override is one more layer (see :mod:`feitian_sim.kernel.merge`): ``a.b=3`` is the same as ``a: {b: 3}`` in a
+An override is one more layer (see :mod:`feitian_sim.kernel.settings.merge`): ``a.b=3`` is the same as ``a: {b: 3}`` in a
 file. Only an override can reach into a list, or set one field of a mapping that is one value.
 """
 
@@ -17,9 +17,9 @@ from typing import Any
 
 from pydantic import BaseModel
 
-from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, mark_replacement, merge, merge_keys
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.kernel.value_errors import describe
+from feitian_sim.kernel.settings.merge import KIND, PRESET, REPLACE, mark_replacement, merge, merge_keys
+from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
 from feitian_sim.scenario.source.layers import KeySchema, apply_layer, merge_layer
 from feitian_sim.scenario.source.parse import parse

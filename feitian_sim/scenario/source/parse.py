@@ -19,8 +19,8 @@ from ruamel.yaml.nodes import Node
 from ruamel.yaml.reader import ReaderError
 
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.kernel.shipped_files import names_like
-from feitian_sim.kernel.value_errors import describe
+from feitian_sim.kernel.settings.shipped_files import names_like
+from feitian_sim.kernel.settings.value_errors import describe
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
 

@@ -15,7 +15,7 @@ from pydantic import BaseModel
 from pydantic_core import ErrorDetails
 
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.kernel.value_errors import describe, format_value_error
+from feitian_sim.kernel.settings.value_errors import describe, format_value_error
 from feitian_sim.runtime.lint import KeyPath, dotted, nearest, shortened
 from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate

@@ -9,8 +9,8 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
-from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.intervals import lengths, longest_pause
-from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.intervals import lengths, longest_pause
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
 from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun

@@ -11,7 +11,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from feitian_sim.kernel import DurationDistribution, Size, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 
 Subject = Literal["item", "user"]
 Statement = Literal["select", "select-range", "update", "insert", "delete"]

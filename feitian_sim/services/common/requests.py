@@ -9,7 +9,7 @@ from typing import Annotated, Any, NamedTuple
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Stream, written
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE, ClientPolicyConfig, Jitter, client_key

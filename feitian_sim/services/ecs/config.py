@@ -11,8 +11,8 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import format_size
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath

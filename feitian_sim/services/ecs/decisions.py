@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import format_list
 from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: By the reason of a placement.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Steps, Stream
-from feitian_sim.pangu.trace_facts import values_of
+from feitian_sim.pangu.facts.trace import values_of
 from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs.host.guest import Guest
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk

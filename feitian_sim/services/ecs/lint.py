@@ -10,8 +10,8 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.lint import warn_of_uncoded_blocks
-from feitian_sim.pangu.spread_lint import zonal_disks_fit
+from feitian_sim.pangu.lint.rules import warn_of_uncoded_blocks
+from feitian_sim.pangu.lint.spread import zonal_disks_fit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 from feitian_sim.services.ecs.config import EcsConfig, FlavourConfig

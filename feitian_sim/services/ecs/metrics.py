@@ -9,13 +9,13 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
-from feitian_sim.kernel.columns import select
-from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.intervals import Interval, lengths, merged
-from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.measures.columns import select
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.kernel.measures.intervals import Interval, lengths, merged
+from feitian_sim.kernel.measures.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.health import diagnose_loss
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics

@@ -14,9 +14,9 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.config_types import keep_defaults
-from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.knobs import OneOf, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.types import keep_defaults
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.common.requests import MasterClientConfig

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.phrases import format_list
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.runtime.decisions import Action
 
 

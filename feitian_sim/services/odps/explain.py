@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.phrases import format_list
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.query_job import JobBuilder

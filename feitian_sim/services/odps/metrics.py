@@ -6,8 +6,8 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables
-from feitian_sim.kernel.request_latency import per_active_s
+from feitian_sim.kernel.measures.metric import AtLeast, Durations, Measured, Metric, Tables
+from feitian_sim.kernel.measures.request_latency import per_active_s
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE

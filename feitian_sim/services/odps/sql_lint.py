@@ -8,8 +8,8 @@ from functools import lru_cache
 from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
 from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig

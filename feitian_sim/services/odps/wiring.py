@@ -12,7 +12,7 @@ from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.facts import SetupTraffic
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.kernel.unfinished import Unfinished
+from feitian_sim.kernel.measures.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client.initial_file import write_initial_file
 from feitian_sim.pangu.wiring import PanguCell

@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRejected
-from feitian_sim.pangu.content import Extent, total_bytes
+from feitian_sim.pangu.content.extents import Extent, total_bytes
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.content import Content, from_record
 from feitian_sim.services.oss.data_files import DataFiles

@@ -7,8 +7,8 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
+from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.services.common.requests import RequestPolicyConfig

@@ -15,7 +15,7 @@ from feitian_sim.checking.models import Rejection
 from feitian_sim.services.ots.invariants import RowGroup
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.pangu.facts import trace as pangu_trace_facts
     from feitian_sim.services.oss import facts
 
 #: The folder of Pangu in which OSS keeps the bytes of objects.

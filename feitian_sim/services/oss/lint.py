@@ -8,8 +8,8 @@ from typing import Any
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint.rules import file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
 from feitian_sim.services.oss.config import OssConfig

@@ -9,9 +9,9 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.columns import among
-from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio, rows
-from feitian_sim.kernel.request_latency import find_loads, per_active_s
+from feitian_sim.kernel.measures.columns import among
+from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.request_latency import find_loads, per_active_s
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.oss.errors import (

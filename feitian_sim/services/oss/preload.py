@@ -16,7 +16,7 @@ from itertools import accumulate
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.content import DATASET, Extent
+from feitian_sim.pangu.content.extents import DATASET, Extent
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.content import Content, Run, etag_of, etag_of_parts, joined, to_records
 from feitian_sim.services.oss.index import BUCKETS, FILES, OBJECTS

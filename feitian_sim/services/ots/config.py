@@ -13,10 +13,10 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, written
-from feitian_sim.kernel.config_types import keep_defaults
-from feitian_sim.kernel.knobs import OneOf, Threshold, Times
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.knobs import OneOf, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts, Recovery
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import keep_defaults
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -203,7 +203,7 @@ class OtsConfig(StrictModel):
         return max(1, min(self.workers * per_worker, table.records, share))
 
     def derive_defaults(self, _cluster: ClusterConfig) -> dict[str, object]:
-        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        """See :mod:`feitian_sim.kernel.settings.marks`."""
         partitions = {
             f"tables[{number}].partitions": self.count_partitions(table) for number, table in enumerate(self.tables)
         }

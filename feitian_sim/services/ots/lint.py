@@ -10,8 +10,8 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import has_size_limits, log_record_limit
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint.rules import has_size_limits, log_record_limit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 from feitian_sim.runtime.size_lint import SizeLimit, size_errors

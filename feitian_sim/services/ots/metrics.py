@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.fuxi.service.metrics import list_pauses
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.metric import Measured, Metric, Tables, rows, total
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, rows, total
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST

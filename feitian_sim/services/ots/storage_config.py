@@ -7,8 +7,8 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.knobs import Cost, OneOf, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
 
 
 class StorageConfig(StrictModel):

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import partial
 
-from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.metric import Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.runtime.limitations import diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits

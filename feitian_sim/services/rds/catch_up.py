@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.decisions import Action, CatchUp, describe_catch_ups, iterate_facts
 from feitian_sim.services.rds.facts import CatchUpStarted, CaughtUp

@@ -9,9 +9,9 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
-from feitian_sim.kernel.merge import merge
-from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.settings.marks import Acts, Basis, Recovery
+from feitian_sim.kernel.settings.merge import merge
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import has_size_limits
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.lint.rules import has_size_limits
 from feitian_sim.runtime.lint import LintContext, LintRule, suggestion
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 from feitian_sim.runtime.size_lint import SizeLimit, size_errors, size_warnings

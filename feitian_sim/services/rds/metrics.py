@@ -8,12 +8,12 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.columns import among, select
-from feitian_sim.kernel.diagnostic import Diagnostic
-from feitian_sim.kernel.incident import Effect, Period, join_periods
-from feitian_sim.kernel.intervals import Interval, lengths, longest_pause
-from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.columns import among, select
+from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.kernel.measures.intervals import Interval, lengths, longest_pause
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.decisions import iterate_facts
 from feitian_sim.runtime.health import diagnose_loss, diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations

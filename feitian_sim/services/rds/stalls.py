@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables, rows
 
 
 def stalled(tables: Tables) -> Iterator[Stalled]:

@@ -10,7 +10,7 @@ from feitian_sim.kernel import (
     Duration,
     written,
 )
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 

@@ -16,7 +16,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration, written
 from feitian_sim.kernel.portable_math import log, normal_quantiles, normal_tail_logs, power
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
 

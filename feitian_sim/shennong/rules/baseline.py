@@ -12,7 +12,7 @@ from typing import Annotated, Literal
 import numpy as np
 from pydantic import Field
 
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.comparison import ComparisonRule
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
 from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen

@@ -8,7 +8,7 @@ import numpy as np
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown, unit_of
 from feitian_sim.shennong.rules.windows import SlidingWindow
 

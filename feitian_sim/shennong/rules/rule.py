@@ -17,7 +17,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts, Recovery
+from feitian_sim.kernel.settings.marks import Acts, Recovery
 from feitian_sim.kernel.units import parse_value
 
 Floats = npt.NDArray[np.float64]

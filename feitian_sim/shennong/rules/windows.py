@@ -11,7 +11,7 @@ import numpy as np
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration
-from feitian_sim.kernel.setting_marks import Recovery
+from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen, grown
 
 

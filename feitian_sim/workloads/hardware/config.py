@@ -11,7 +11,7 @@ from feitian_sim.kernel import (
     DurationDistribution,
     written,
 )
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, Load, ShapedLoad
 

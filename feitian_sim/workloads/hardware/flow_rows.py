@@ -12,7 +12,7 @@ from decimal import Decimal, InvalidOperation
 from pathlib import Path
 
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, read_csv_rows
+from feitian_sim.kernel.settings.data_files import check_columns, read_csv_rows
 
 COLUMNS = ("id", "start_s", "src", "dst", "bytes")
 _SHOWN = 10

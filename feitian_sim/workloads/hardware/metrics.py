@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables
 
 _REQUEST = "hardware.request"
 

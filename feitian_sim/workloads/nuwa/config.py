@@ -7,8 +7,8 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, written
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.history_config import HistoryLoad, unscripted
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.workloads.paced_config import Load
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, count, lasted, total
+from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, count, lasted, total
 
 _HELD = "nuwa.lock_held"
 _TOUCHED = "nuwa.resource_touched"

@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.workloads.lint import LoadScope

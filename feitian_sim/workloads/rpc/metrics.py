@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, largest
-from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
+from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, largest
+from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 
 _CALL = "kuafu.call"
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.workloads.traces.account import TraceAccount
 
 _KINDS = {dict: "an object", list: "a list", str: "a text", int: "a whole number"}

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import KIB, MILLISECOND, ScenarioError
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.kernel.data_files import check_columns, open_text
+from feitian_sim.kernel.settings.data_files import check_columns, open_text
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 
 _LARGEST = 1 << 62

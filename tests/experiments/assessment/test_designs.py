@@ -30,9 +30,9 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.glossary import meanings
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.batched import BatchedRuns
+from feitian_sim.scenario.reference.glossary import meanings
 from tests.support.paths import REPOSITORY
 
 ASSUMPTIONS = Assumptions(fill_limit=0.85, reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)

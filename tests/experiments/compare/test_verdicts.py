@@ -21,7 +21,7 @@ from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import evaluated, units_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast, Metric
+from feitian_sim.kernel.measures.metric import AtLeast, Metric
 from feitian_sim.report.comparison import Compared
 from feitian_sim.report.kinds.compare import describe_comparison
 from feitian_sim.report.model import Table

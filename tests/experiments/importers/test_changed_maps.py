@@ -7,7 +7,7 @@ from itertools import product
 import pytest
 
 from feitian_sim.experiments.importers.ceph import import_ceph
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.scenario import load
 from tests.support.layouts import survey_of
 from tests.tools.changed_maps import KINDS, MAP_COUNT, RECORDING, TIB

@@ -20,7 +20,7 @@ from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, 
 from feitian_sim.experiments.results.event_files import CHECKPOINTS, LINES, StoredEvents
 from feitian_sim.experiments.runs import task as running
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder, Fact, Simulation, fact
-from feitian_sim.kernel.event_trace import FactLine
+from feitian_sim.kernel.tracing.event_trace import FactLine
 from feitian_sim.workloads.hardware.request_queue import RequestQueue
 from tests.support.studies import run
 

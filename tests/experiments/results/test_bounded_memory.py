@@ -15,10 +15,11 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.answer.answer import answer_of
-from feitian_sim.kernel import EnvironmentFailure, FactTables, columns, intervals, metric, tables
+from feitian_sim.kernel import EnvironmentFailure, FactTables
 from feitian_sim.kernel.facts import FactBus
-from feitian_sim.kernel.metric import Durations, Tables, measure, upper_bound
-from feitian_sim.pangu.facts import Operation
+from feitian_sim.kernel.measures import columns, intervals, metric, tables
+from feitian_sim.kernel.measures.metric import Durations, Tables, measure, upper_bound
+from feitian_sim.pangu.facts.core import Operation
 from feitian_sim.report.run_curves import reduce_run
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import library

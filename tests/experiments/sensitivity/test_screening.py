@@ -13,8 +13,8 @@ from feitian_sim.experiments.sensitivity.findings import find_upsets, find_witho
 from feitian_sim.experiments.sensitivity.metric import choose_metric
 from feitian_sim.experiments.sensitivity.screening import Probe, Screening
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.scenario import load_text
 
 Formula = Callable[[Mapping[str, float]], float | None]

@@ -10,7 +10,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
-from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_degraded
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.roles import roles
 from tests.support.paths import REPOSITORY

@@ -29,7 +29,7 @@ from feitian_sim.experiments.studies import reuse, runner
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
 from feitian_sim.experiments.studies.request import read_plan
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, dump_diagnostics
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, dump_diagnostics
 from feitian_sim.report.build import attach_diagnostics, build_report
 from feitian_sim.report.model import Priority
 from feitian_sim.report.renderers.html import format_page

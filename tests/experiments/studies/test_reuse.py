@@ -17,7 +17,7 @@ from feitian_sim.experiments.results.confinement import list_files, write_files
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import discard_results
 from feitian_sim.experiments.studies import reuse
-from feitian_sim.scenario.plugin_inputs import find_unhashed_input
+from feitian_sim.scenario.plugins.inputs import find_unhashed_input
 from feitian_sim.trust import Trust, trusting
 from tests.support.detector_study import DETECTION, write_detector_study
 from tests.support.studies import run, sweep

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 from feitian_sim.hardware import ClusterConfig, DataCenter, Flow
 from feitian_sim.kernel import LATE, SECOND, Simulation
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from tests.support.hardware.transfers import AT_ONCE, RATE, Transfers, fat_tree, tree
 
 

@@ -8,7 +8,7 @@ import pytest
 from feitian_sim.hardware.flows import incremental_rates, rates
 from feitian_sim.hardware.flows.arrays import HEAD, TAIL
 from feitian_sim.hardware.flows.slots import Slots
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from tests.support.hardware.max_min import brute_force
 
 RACKS, MACHINES = 6, 8

@@ -12,10 +12,10 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.incident import Segment
-from feitian_sim.kernel.metric import STATISTICS, Durations, measure, upper_bound
-from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.incident import Segment
+from feitian_sim.kernel.measures.metric import STATISTICS, Durations, measure, upper_bound
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figure_builder import Layout

@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 import pytest
 
 import feitian_sim
-from feitian_sim.kernel.compiled import compiling
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 
@@ -33,7 +33,7 @@ import json
 import sys
 from feitian_sim.kernel import compiled
 compiled.thread_time = lambda: 0.0  # Only the estimates count, so that the speed of this machine does not.
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 for scenario in sys.argv[1:]:
@@ -41,7 +41,7 @@ for scenario in sys.argv[1:]:
     print(json.dumps([result.metrics["pangu.repaired_bytes"], result.digest, "numba" in sys.modules]))
 """
 PRINT_KEY = """
-from feitian_sim.kernel.compiled import _trace
+from feitian_sim.kernel.jit.compiled import _trace
 from feitian_sim.pangu.batched.copies.loop import advance
 print(_trace(advance.__wrapped__)[1])
 """
@@ -105,7 +105,7 @@ def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: di
 
 
 def test_an_edit_to_an_inlined_function_changes_the_key_of_the_cache(tmp_path: Path) -> None:
-    """That another key gives other code is tested on small loops, in tests/kernel/test_compiled.py."""
+    """That another key gives other code is tested on small loops, in tests/kernel/jit/test_compiled.py."""
     copy = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
     source, statement = copy / "pangu" / "dispatch.py", "    period_ns = max(1, 2 * mean_ns)\n"
     original, keys = source.read_text(), []

@@ -7,7 +7,7 @@ import statistics
 import pytest
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.pangu.batched.copies.stalls import add_stall
 from feitian_sim.pangu.batched.copies.state import ClientLoad, Copy
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES

@@ -13,7 +13,7 @@ from feitian_sim.kernel import HOUR, MINUTE, SECOND
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.facts import Audit, Health
-from feitian_sim.pangu.facts import Survival
+from feitian_sim.pangu.facts.core import Survival
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns

@@ -11,8 +11,8 @@ import pytest
 
 from feitian_sim.experiments.estimate.estimate import estimate
 from feitian_sim.kernel import DAY, HOUR, ScenarioError
+from feitian_sim.kernel.measures.metric import STATISTICS, Durations
 from feitian_sim.kernel.memory_limits import MemoryLimit
-from feitian_sim.kernel.metric import STATISTICS, Durations
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.state import GONE, SILENT
 from feitian_sim.pangu.placement import POLICIES, placement_from

@@ -6,7 +6,7 @@ from statistics import fmean
 
 import pytest
 
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import load
 from tests.support.paths import TESTS
 from tests.tools.accuracy.trial import Run, simulate

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.pangu.batched.requests import loop, state
 from feitian_sim.pangu.loads.batched import request_arrays
 from feitian_sim.runtime.segment_stats import measure

@@ -17,8 +17,8 @@ from feitian_sim.experiments.results.summary import estimates, evaluated
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EventRecorder, ScenarioError
-from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.shortfall import Shortfall
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REPAIR_METRICS, REQUEST_BUDGET
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
 from feitian_sim.pangu.loads.batched.sample_size import measure_sample_size
@@ -87,7 +87,7 @@ def test_a_shortfall_of_rows_is_refined_to_a_quarter_of_the_weight(monkeypatch):
 @pytest.mark.slow
 def test_observers_and_stored_facts_have_only_the_second_attempt(monkeypatch, tmp_path):
     plant_shortfall(monkeypatch, max_weight=4)
-    monkeypatch.setattr("feitian_sim.kernel.tables.FLUSH_FACTS", 20)
+    monkeypatch.setattr("feitian_sim.kernel.measures.tables.FLUSH_FACTS", 20)
     weights: list[int] = []
     recorder = EventRecorder()
     done = run_once(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 from feitian_sim.pangu.metrics.core import METRICS
 from tests.support.pangu.cell_harness import MIB, CellHarness
 

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import CallError
 from feitian_sim.pangu.chunkserver.server import ChunkServer
-from feitian_sim.pangu.facts import ChunkLost
+from feitian_sim.pangu.facts.core import ChunkLost
 from feitian_sim.pangu.master.effects import Emit, Reply, Send
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.messages.blocks import CreateBlocks

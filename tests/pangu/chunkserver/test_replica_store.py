@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
-from feitian_sim.pangu.content import DATASET, Extent, checksum, dataset_extents, rotten
+from feitian_sim.pangu.content.extents import DATASET, Extent, checksum, dataset_extents, rotten
 
 
 def rows(*chunks: int, disk: int = 0) -> tuple[np.ndarray, ...]:

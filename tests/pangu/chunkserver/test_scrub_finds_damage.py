@@ -8,8 +8,8 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.hardware.facts import DiskDamaged, DiskUse, ProcessEnded
+from feitian_sim.pangu.facts.trace import DamageNoticed, ScrubStarted
 from feitian_sim.pangu.invariants.chunks import ScrubFindsDamage
-from feitian_sim.pangu.trace_facts import DamageNoticed, ScrubStarted
 
 _S = 1_000_000_000
 

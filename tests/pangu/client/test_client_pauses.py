@@ -14,7 +14,7 @@ from feitian_sim.kuafu import CallError
 from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, RetryState
-from feitian_sim.pangu.config import ClientConfig
+from feitian_sim.pangu.config.cell import ClientConfig
 from feitian_sim.pangu.messages.master import Failed
 from tests.support.pangu.cell_harness import MIB, CellHarness
 

@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
-from feitian_sim.pangu.content import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, checksum
 from feitian_sim.pangu.messages.chunks import AppendLog, OpenWrite
 from feitian_sim.pangu.messages.master import ExtendLog, LeaseLast
 from tests.support.pangu.cell_harness import MIB, CellHarness

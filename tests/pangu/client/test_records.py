@@ -6,9 +6,9 @@ import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.content import Extent, checksum, rotten, unwritten
+from feitian_sim.pangu.content.extents import Extent, checksum, rotten, unwritten
+from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.messages.master import Locate
-from feitian_sim.pangu.stored_extents import StoredExtents
 from tests.support.pangu.cell_harness import CellHarness
 
 SIZE = 1000

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.messages.blocks import ReadBlocks
 from feitian_sim.pangu.messages.chunks import PullChunk
-from feitian_sim.pangu.replica_selection import NearestReplica, ReplicaSelector
+from feitian_sim.pangu.reads.replica_selection import NearestReplica, ReplicaSelector
 from feitian_sim.scenario import build, load
 from feitian_sim.testing import check_replica_selector
 from tests.support.paths import REPOSITORY
@@ -19,7 +19,7 @@ EXAMPLE = REPOSITORY / "scenarios/plugins/replica-selection.yaml"
 KEY = "pangu.client.replica_selection"
 _RECORDER = """
 from collections import Counter
-from feitian_sim.pangu.replica_selection import NearestReplica
+from feitian_sim.pangu.reads.replica_selection import NearestReplica
 
 SEEN = Counter()
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.pangu.placement.group_map import GroupMap
 from tests.tools.crushtool import BALANCED, CLUSTERS, RECORDING, create_tree, list_states
 

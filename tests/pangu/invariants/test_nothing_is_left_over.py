@@ -7,8 +7,8 @@ import pytest
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.facts.trace import RecordChosen, ReplicasStatus
 from feitian_sim.pangu.invariants.file_contents import NothingIsLeftOver
-from feitian_sim.pangu.trace_facts import RecordChosen, ReplicasStatus
 
 
 def test_a_replica_is_left_over_a_second_after_its_file_was_deleted():

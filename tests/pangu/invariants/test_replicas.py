@@ -10,7 +10,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.hardware.facts import DiskDamaged
 from feitian_sim.kernel import Fact
-from feitian_sim.pangu import trace_facts as facts
+from feitian_sim.pangu.facts import trace as facts
 from feitian_sim.pangu.invariants.drops import GoodCopiesStay
 from feitian_sim.pangu.invariants.file_contents import ReadsAreAsWritten
 from feitian_sim.pangu.invariants.replicas import DamageIsNotServed, ReplicasHoldThePromise

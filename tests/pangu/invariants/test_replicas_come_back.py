@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.pangu.facts import ChunkStatus
+from feitian_sim.pangu.facts.core import ChunkStatus
 from feitian_sim.pangu.invariants.files import ReplicasComeBack
 
 _CORE = ["r0/m0", "r1/m0", "r2/m0"]

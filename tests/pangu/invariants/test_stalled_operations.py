@@ -7,8 +7,8 @@ import pytest
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.unfinished import Unfinished
-from feitian_sim.pangu.facts import ClientPaused, Operation
+from feitian_sim.kernel.measures.unfinished import Unfinished
+from feitian_sim.pangu.facts.core import ClientPaused, Operation
 from feitian_sim.pangu.invariants.files import FilesAreServedAgain
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.kernel.request_bins import with_bins
+from feitian_sim.kernel.measures.request_bins import with_bins
 from feitian_sim.runtime.load_requests import LoadRequests
 from tests.support.load_requests import measure_whole_run
 from tests.support.pangu.batched_runs import MIB_S, ONE_CHUNK, ONE_DISK, SEEK_S, count, mean_s, reads, run

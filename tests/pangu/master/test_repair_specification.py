@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler

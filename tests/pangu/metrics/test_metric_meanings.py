@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 

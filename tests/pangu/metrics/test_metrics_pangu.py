@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables, measure, upper_bound
+from feitian_sim.kernel.measures.metric import Tables, measure, upper_bound
 from feitian_sim.pangu.metrics.core import METRICS
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.pangu.rebalance.plan import Plan
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 from tests.support.pangu.cell_harness import CellHarness

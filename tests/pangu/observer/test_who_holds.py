@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from feitian_sim.pangu.content import checksum
-from feitian_sim.pangu.facts import ChunkStatus
+from feitian_sim.pangu.content.extents import checksum
+from feitian_sim.pangu.facts.core import ChunkStatus
 from tests.support.pangu.cell_harness import MIB, CellHarness
 
 

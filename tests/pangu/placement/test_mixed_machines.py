@@ -12,10 +12,10 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.kernel.units import TB
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
+from feitian_sim.pangu.config.throttle import Throttle, ThrottleConfig
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.survey.measures import Movement, usd_per_year
-from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
 from feitian_sim.scenario.load import load_text
 from tests.support.layouts import survey_of
 

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import KIB, MIB, Simulation, Stream
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cell import CellPlacement
 from feitian_sim.pangu.placement.cluster_view import ClusterView

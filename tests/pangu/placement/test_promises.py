@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.survey import made_layout

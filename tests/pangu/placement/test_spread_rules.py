@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, PlacementImpossible, PlacementPolicy, free_servers, placement_from
 from feitian_sim.pangu.placement.disks import disks_by_rank
 from feitian_sim.pangu.placement.rule import LEVELS

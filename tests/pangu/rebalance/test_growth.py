@@ -8,7 +8,7 @@ import pytest
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.growth import measure_growth
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.pangu import dataset
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.placement import POLICIES, computed

@@ -12,8 +12,8 @@ import pytest
 import feitian_sim
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import MIB, ScenarioError
+from feitian_sim.pangu.recovery.repair_plan import TARGET, DirectRepair, PieceRepair, RepairPlan
 from feitian_sim.pangu.redundancy import ErasureCode, redundancy_from
-from feitian_sim.pangu.repair_plan import TARGET, DirectRepair, PieceRepair, RepairPlan
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario import load
 from feitian_sim.scenario.load import with_settings

@@ -7,7 +7,7 @@ from math import comb
 import numpy as np
 import pytest
 
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.redundancy import mask_of, redundancy_from
 
 SMALL = ["replicas-1", "replicas-3", "rs-4-2", "rs-6-3", "lrc-6-2-2", "lrc-4-2-3", "lrc-6-3-1", "lrc-4-1-2"]

@@ -19,7 +19,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.kernel.tables import write_columns
+from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.console.page import document, html
 from feitian_sim.report.stored_run import StoredRun
 from tests.support.report.browser import show, tab

@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.kernel.tables import read_columns, write_columns
+from feitian_sim.kernel.measures.tables import read_columns, write_columns
 from feitian_sim.report.console import page
 from feitian_sim.report.console.fact_tables import rows_between, thinned
 from feitian_sim.report.curves import curves_of

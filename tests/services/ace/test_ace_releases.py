@@ -6,7 +6,7 @@ from collections import Counter
 
 import pytest
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.services.ace.control.records import AppInstance, Application, packed, unpacked
 from feitian_sim.services.ace.control.rolling import next_step
 from feitian_sim.services.ace.facts import InstanceClosed

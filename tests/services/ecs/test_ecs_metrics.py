@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 from feitian_sim.services.ecs.metrics import METRICS, outages
 from tests.support.services.ecs_harness import EcsHarness
 

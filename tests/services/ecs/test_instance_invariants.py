@@ -13,7 +13,7 @@ from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.faults.facts import FaultEnded, FaultStarted
 from feitian_sim.hardware.facts import MachineCrashed
 from feitian_sim.kernel import MILLISECOND, SECOND, Fact
-from feitian_sim.pangu.trace_facts import ReplicasAddressed
+from feitian_sim.pangu.facts.trace import ReplicasAddressed
 from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs import invariants as instances
 

@@ -10,7 +10,7 @@ import pytest
 import feitian_sim
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import FactTables, ScenarioError, Simulation
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 from feitian_sim.services.ecs.loads.packing_metrics import PACKING_METRICS
 from tests.support.started_loads import started

@@ -7,7 +7,7 @@ import pytest
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.trace_facts import RecordChosen
+from feitian_sim.pangu.facts.trace import RecordChosen
 from feitian_sim.services.oss.facts import Operation
 from feitian_sim.services.oss.invariants import DeletedSpaceComesBack
 

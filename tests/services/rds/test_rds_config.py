@@ -8,8 +8,8 @@ import pytest
 from pydantic import ValidationError
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.incident import Period
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.incident import Period
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.decisions import Action
 from feitian_sim.services.rds.catch_up import describe_decisions
 from feitian_sim.services.rds.config import RdsConfig

@@ -13,7 +13,7 @@ from feitian_sim.faults.metrics import METRICS
 from feitian_sim.faults.wiring import install
 from feitian_sim.hardware import ClusterConfig, Daemon, DataCenter
 from feitian_sim.kernel import SECOND, FactTables, Simulation
-from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.kernel.measures.metric import Tables, measure
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
 CLUSTER = ClusterConfig.model_validate({"racks": 3, "machines_per_rack": 2, "machine": {"disks": 2}})

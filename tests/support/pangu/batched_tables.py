@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables
 
 _NAMES = ("from_s", "time_s", "latency_s", "count", "ok", "degraded")
 #: 1,000 reads a second of 10 bytes. A fault at 40 s makes them slow until 80 s, and 400 of them fail.

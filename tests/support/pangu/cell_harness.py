@@ -9,7 +9,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter, Machine
 from feitian_sim.kernel import MINUTE, SECOND, FactTables, Simulation
 from feitian_sim.kuafu import Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.pangu.wiring import PanguCell
 from tests.support.fake_election import FakeElection

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Column, Tables
+from feitian_sim.kernel.measures.metric import Column, Tables
 
 
 def tables(**kinds: dict[str, Column]) -> Tables:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
-from feitian_sim.kernel.tables import Column, write_columns
+from feitian_sim.kernel.measures.tables import Column, write_columns
 
 DURATION_S = 1800.0
 FAULT_S, LOST_S = 600.0, 630.0

@@ -11,7 +11,7 @@ import numpy as np
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel.tables import Column, write_columns
+from feitian_sim.kernel.measures.tables import Column, write_columns
 
 DURATION_S = 3600.0
 FAULT_S, END_S, DETECTED_S, RESTORED_S = 600.0, 2400.0, 900.0, 2100.0

@@ -13,7 +13,7 @@ from feitian_sim.kernel import SECOND, FactTables, Simulation
 from feitian_sim.kuafu import Kuafu
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.wiring import NuwaCell
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.coordination import NUWA

@@ -7,12 +7,12 @@ from collections.abc import Iterator, Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, rows
+from feitian_sim.kernel.measures.metric import AtLeast, rows
 from feitian_sim.kernel.units import parse_duration
-from feitian_sim.pangu.backfill import count_disk_slots
-from feitian_sim.pangu.lint import chunk_count
-from feitian_sim.pangu.map_changes import EMPTY_TURNS
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.lint.rules import chunk_count
+from feitian_sim.pangu.recovery.backfill import count_disk_slots
+from feitian_sim.pangu.recovery.map_changes import EMPTY_TURNS
 from tests.tools.accuracy.differential import models_of
 from tests.tools.accuracy.meter import rack_uplink_bps
 from tests.tools.accuracy.sections import balancer_of, loads_of, pangu_of

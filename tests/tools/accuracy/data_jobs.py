@@ -13,7 +13,7 @@ from random import Random
 from typing import Any
 
 from feitian_sim.kernel import KIB, MIB
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.kernel.units import parse_size
 from tests.tools.accuracy.differential import BATCHED_PLATFORM
 from tests.tools.accuracy.meter import Resource, route_between

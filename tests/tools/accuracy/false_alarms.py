@@ -11,7 +11,7 @@ import sys
 from functools import partial
 from random import Random
 
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import build, load_text
 from tests.tools.accuracy.scenarios import Node
 from tests.tools.campaign import Record, create_parser, has_crash, print_cases, run_campaign, sum_cpu_minutes

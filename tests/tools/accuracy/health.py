@@ -13,7 +13,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast, Metric, rows
+from feitian_sim.kernel.measures.metric import AtLeast, Metric, rows
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.platform.wiring import RunResult

@@ -16,10 +16,10 @@ import numpy as np
 from scipy.stats import poisson
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.data_files import find_data_file
-from feitian_sim.kernel.metric import Floats, rows
-from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import dropped_arrivals, loads_of
+from feitian_sim.kernel.measures.metric import Floats, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.request_latency import dropped_arrivals, loads_of
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.scenario import build
 from feitian_sim.scenario.lint.loads import load_names

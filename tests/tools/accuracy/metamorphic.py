@@ -15,7 +15,7 @@ from pydantic import BaseModel
 
 from feitian_sim.experiments import bottleneck
 from feitian_sim.kernel.units import parse_size
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.scenario import Loaded, RunResult
 from tests.support import busiest_resource
 from tests.support.utilisation import find_activity

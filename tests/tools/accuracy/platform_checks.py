@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from itertools import combinations
 from statistics import fmean
 
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario import build, load
 from tests.support.paths import REPOSITORY
 from tests.tools.accuracy.trial import MIN_SEEDS, TOLERANCES

@@ -12,7 +12,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.redundancy.reed_solomon import ReedSolomon

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.roles import list_absent
 from tests.tools.accuracy.differential import BATCHED, SMALL_LOSSES, Shortcut, check_shortcut, models_of

@@ -15,7 +15,7 @@ from feitian_sim.experiments import bottleneck
 from feitian_sim.fuxi.batched.cell import BatchedFuxi
 from feitian_sim.hardware.network.topology import Topology
 from feitian_sim.hardware.utilization import Utilization
-from feitian_sim.kernel.shortfall import Shortfall
+from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import REPAIR_METRICS
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.loads.batched.requests import Requests

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from feitian_sim.kernel.metric import lasted
+from feitian_sim.kernel.measures.metric import lasted
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.tools.accuracy.warmup import check_warmup

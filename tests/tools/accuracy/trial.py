@@ -18,10 +18,10 @@ from scipy.stats import t as student
 from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import PERCENTILES, AtLeast, Column, rows
-from feitian_sim.kernel.request_bins import weights, with_bins
-from feitian_sim.kernel.request_latency import per_active_s, request_latencies, select_within
-from feitian_sim.kernel.shortfall import find_shortfall
+from feitian_sim.kernel.measures.metric import PERCENTILES, AtLeast, Column, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.request_latency import per_active_s, request_latencies, select_within
+from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.pangu.metrics.periods import RepairRequests
 from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 from feitian_sim.scenario import build

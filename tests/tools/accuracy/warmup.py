@@ -17,7 +17,7 @@ from unittest.mock import patch
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Column, Metric, Tables
+from feitian_sim.kernel.measures.metric import Column, Metric, Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 from importlib import import_module
 
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from tests.tools.benchmarks.flows import load_solver
 from tests.tools.benchmarks.line import Line, number
 

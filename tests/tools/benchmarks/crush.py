@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from time import process_time
 
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.rule import SpreadRule
 from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.flows import rates
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.compiled import compiling
+from feitian_sim.kernel.jit.compiled import compiling
 from feitian_sim.scenario.load import data_dirs
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, ratio
 

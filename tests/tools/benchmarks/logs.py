@@ -8,7 +8,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, less_collection
 from feitian_sim.pangu.chunkserver.replica_store import ReplicaStore
-from feitian_sim.pangu.content import Extent, checksum
+from feitian_sim.pangu.content.extents import Extent, checksum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
 from tests.tools.benchmarks.calls import calls

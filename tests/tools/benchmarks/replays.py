@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from time import process_time
 
 from feitian_sim.kernel import MissingDataError
-from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import data_dirs
 from tests.support.paths import REPOSITORY

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from random import Random
 
-from feitian_sim.kernel.remedy import Remedy
+from feitian_sim.kernel.measures.remedy import Remedy
 from tests.tools.bottlenecks.planting import Family
 from tests.tools.bottlenecks.settings import Node
 

@@ -6,7 +6,7 @@ from functools import partial
 from random import Random
 from typing import Any
 
-from feitian_sim.kernel.remedy import Remedy
+from feitian_sim.kernel.measures.remedy import Remedy
 from tests.tools.bottlenecks.planting import Family
 from tests.tools.bottlenecks.settings import Node, set_value
 

@@ -10,7 +10,7 @@ from random import Random
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.remedy import Remedy
+from feitian_sim.kernel.measures.remedy import Remedy
 from tests.tools.accuracy.trial import Run, simulate
 from tests.tools.bottlenecks.settings import Node, find_values, load_data, scale_value, set_value
 

@@ -25,7 +25,7 @@ from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.durability.cycles import _Sampler
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import Platform, RunResult

@@ -11,8 +11,8 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.triggers import fault_windows
-from feitian_sim.kernel.compiled import compiling
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.batched.copies import loop
 from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.scenario.platform.wiring import Platform, RunResult

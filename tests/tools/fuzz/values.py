@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from hypothesis import strategies as st
 
 from feitian_sim.kernel.units import parse_bandwidth, parse_duration, parse_frequency, parse_ratio, parse_size
-from feitian_sim.scenario.schema import scenario_schema
+from feitian_sim.scenario.reference.schema import scenario_schema
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 T = TypeVar("T")

@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.listed_groups import read_listed_groups
+from feitian_sim.pangu.config.listed_groups import read_listed_groups
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.operations import Operations, part_of
 from feitian_sim.scenario import build, load

@@ -15,8 +15,8 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import Floats, Tables, rows
-from feitian_sim.kernel.request_bins import weights, with_bins
+from feitian_sim.kernel.measures.metric import Floats, Tables, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
 from feitian_sim.report.style import paper_style
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import Platform

@@ -15,7 +15,7 @@ import pytest
 
 from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.metric import rows
+from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.recordings import read_recording
 from tests.tools.digests import SCENARIOS

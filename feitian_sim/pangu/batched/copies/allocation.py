@@ -8,8 +8,6 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu import repair_limits
-from feitian_sim.pangu.backfill import BackfillPlan
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.sampling import RANDOM_MODULUS
 from feitian_sim.pangu.batched.copies.state import (
@@ -38,13 +36,15 @@ from feitian_sim.pangu.batched.copies.state import (
 )
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.map_changes import create_map_changes
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.room import compute_headroom
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.placement.room import compute_headroom
+from feitian_sim.pangu.recovery import repair_limits
+from feitian_sim.pangu.recovery.backfill import BackfillPlan
+from feitian_sim.pangu.recovery.map_changes import create_map_changes
 
 #: Copies in a batch: many, since choosing targets has a cost for each server; few enough for the CPU cache.
 BATCH = 1 << 14

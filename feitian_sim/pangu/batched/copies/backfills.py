@@ -1,4 +1,4 @@
-"""Plans the repairs and moves of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.backfill`).
+"""Plans the repairs and moves of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.recovery.backfill`).
 
 A row's group is found from its disks before the first of them changes. A row that has no group, or whose copy has failed,
 stays with the scheduler and is copied as under any other policy, unless it is blocked (:mod:`...blocked_backfills`).
@@ -11,7 +11,18 @@ from collections.abc import Callable
 import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.backfill import (
+from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
+from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
+from feitian_sim.pangu.batched.table import table_loops
+from feitian_sim.pangu.batched.table.group_table import GroupTable
+from feitian_sim.pangu.batched.table.state import DEAD, DELETED, IDLE, PLACE_BITS, PLANNED, RETRIED, RUNNING, SILENT
+from feitian_sim.pangu.config.cell import RepairConfig
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.dataset import round_up
+from feitian_sim.pangu.facts.moves import BalancePlanned, GroupsRemapped
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
+from feitian_sim.pangu.recovery.backfill import (
     NONE,
     BackfillPlan,
     Wanted,
@@ -20,19 +31,8 @@ from feitian_sim.pangu.backfill import (
     find_waiting_steps,
     plan_backfills,
 )
-from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
-from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
-from feitian_sim.pangu.batched.table import table_loops
-from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.state import DEAD, DELETED, IDLE, PLACE_BITS, PLANNED, RETRIED, RUNNING, SILENT
-from feitian_sim.pangu.blocked_backfills import Block, Blocks, find_blocks
-from feitian_sim.pangu.config import RepairConfig
-from feitian_sim.pangu.dataset import round_up
-from feitian_sim.pangu.inactive_groups import Unfilled
-from feitian_sim.pangu.move_facts import BalancePlanned, GroupsRemapped
-from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.recovery.blocked_backfills import Block, Blocks, find_blocks
+from feitian_sim.pangu.recovery.inactive_groups import Unfilled
 
 #: The group of a row that has not been looked up.
 _UNKNOWN = -2

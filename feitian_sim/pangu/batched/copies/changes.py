@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import compiled, inlined
-from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.failures import NO_TIMEOUT, find_timeout_ns, start_failing
 from feitian_sim.pangu.batched.copies.heap import get_copy_at, move_behind_heap, push
 from feitian_sim.pangu.batched.copies.shares import set_rate
@@ -30,6 +29,7 @@ from feitian_sim.pangu.batched.copies.transfers import (
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.pieces import group_width, missing_mask, set_place
 from feitian_sim.pangu.batched.table.state import DEAD, PARKED, READABLE, SILENT, Table
+from feitian_sim.pangu.recovery import repair_limits as limits
 
 #: Slots are divided again when a row's share changes by this factor, which bounds the cost of a repair's last rows.
 SHARE_STEP = 1.125

@@ -6,7 +6,7 @@ or until that server is declared dead. Its next copy avoids what does not answer
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.slots import get_read_link
 from feitian_sim.pangu.batched.copies.state import FAILING, Copies, Copy, Outage
 from feitian_sim.pangu.batched.table.pieces import group_width

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import compiled, inlined, prefetch, unsigned
-from feitian_sim.pangu import repair_limits as limits
-from feitian_sim.pangu.backfill import NONE as NO_STEP
-from feitian_sim.pangu.backfill import begin_turns, end_step, end_turns, find_awaited_slots, has_step, take_step
+from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch, unsigned
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.changes import (
     SHARE_STEP,
@@ -84,6 +81,9 @@ from feitian_sim.pangu.batched.table.state import (
     STARTED,
     Table,
 )
+from feitian_sim.pangu.recovery import repair_limits as limits
+from feitian_sim.pangu.recovery.backfill import NONE as NO_STEP
+from feitian_sim.pangu.recovery.backfill import begin_turns, end_step, end_turns, find_awaited_slots, has_step, take_step
 
 #: Why :func:`advance` has stopped: at its time, for lack of room in the log, the index or the tickets, or after the
 #: failure of a repair, whose group is ``CopyProgress.failed_group``.

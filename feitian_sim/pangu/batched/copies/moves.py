@@ -23,10 +23,10 @@ from feitian_sim.pangu.batched.copies.targets import Targets, can_take
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import IDLE, PLACE_BITS, PLANNED
-from feitian_sim.pangu.blocked_backfills import Block
-from feitian_sim.pangu.config import DrainConfig
+from feitian_sim.pangu.config.cell import DrainConfig
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.facts.moves import DrainBlocked, DrainStarted, Misplaced, ServerDrained
 from feitian_sim.pangu.master.membership import Action, Roster
-from feitian_sim.pangu.move_facts import DrainBlocked, DrainStarted, Misplaced, ServerDrained
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import mixed
 from feitian_sim.pangu.placement.policy import NO_ROOM, PlacementPolicy, obeying
@@ -34,7 +34,7 @@ from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 from feitian_sim.pangu.rebalance.planner import RENEWAL, Planner
 from feitian_sim.pangu.rebalance.remapping import Remapping
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.recovery.blocked_backfills import Block
 
 #: How many sampled rows are checked at once; about what a plan takes from one server.
 _SAMPLED_ROWS = 16

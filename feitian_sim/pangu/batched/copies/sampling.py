@@ -8,12 +8,12 @@ Under a policy with copysets, the copy waits for the planned target itself.
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.slots import can_receive, can_send, measure_target_load, shares_rack_slots
 from feitian_sim.pangu.batched.copies.state import BALANCE, MAX_FREED, REPAIR, Copies
 from feitian_sim.pangu.batched.table.pieces import data_count, group_width, piece_size, row_weight
 from feitian_sim.pangu.batched.table.state import DEAD, RETRIED, Table
-from feitian_sim.pangu.throttle import REBUILD_PROPOSALS
+from feitian_sim.pangu.config.throttle import REBUILD_PROPOSALS
 
 #: Results of :func:`choose_target` other than a server.
 TARGETS_BUSY = -1

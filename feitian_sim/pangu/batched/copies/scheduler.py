@@ -15,7 +15,6 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import DAY, LATE, SECOND, Timer
-from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.copies import loop
 from feitian_sim.pangu.batched.copies.allocation import BATCH, is_network_ample
@@ -40,10 +39,11 @@ from feitian_sim.pangu.batched.table.state import (
     RIPE,
     STARTED,
 )
-from feitian_sim.pangu.blocked_backfills import Block, BlockedGroups
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import SpreadRule
+from feitian_sim.pangu.recovery import repair_limits
+from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups
 
 _BYTE_TOTALS = ("written_bytes", "read_bytes", "sent_bytes", "cross_rack_bytes", "cross_zone_bytes")
 

@@ -14,7 +14,7 @@ A leg is added when its copy is dispatched, so the links run ahead of the loop's
 from __future__ import annotations
 
 from feitian_sim.hardware.disk.timing import compute_work_slowdown
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import Leg, Link
 from feitian_sim.pangu.batched.record import Rows
 

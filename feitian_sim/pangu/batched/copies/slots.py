@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import inlined
-from feitian_sim.pangu.backfill import Step
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import (
     BALANCE,
     HEAD,
@@ -29,6 +28,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     missing_mask,
 )
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, READABLE, Table
+from feitian_sim.pangu.recovery.backfill import Step
 
 #: Results of :func:`choose_sources` other than a mask.
 SOURCES_BUSY = 0
@@ -229,7 +229,7 @@ def choose_piece(table: Table, group: int, missing_mask: int, unreadable_mask: i
 
 @inlined
 def measure_copy_room(table: Table, copies: Copies, disk: int) -> int:
-    """Return the bytes that further copies may bring to a disk (:mod:`feitian_sim.pangu.room`)."""
+    """Return the bytes that further copies may bring to a disk (:mod:`feitian_sim.pangu.placement.room`)."""
     taken_bytes = table.used_bytes[disk] + copies.reserved_bytes[disk]
     return int(copies.room_bytes[disk] - copies.headroom_bytes[disk] - taken_bytes)
 

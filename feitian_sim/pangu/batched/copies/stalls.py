@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, compute_work_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.copies.state import NIC_LINK, TARGET, ClientLoad, Copies, Copy, Leg
 from feitian_sim.pangu.batched.table.pieces import count_bits

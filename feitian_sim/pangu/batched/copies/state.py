@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from feitian_sim.pangu.backfill import Backfill, SlotQueue, Step
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.record import Record, Rows
-from feitian_sim.pangu.map_changes import MapChanges
+from feitian_sim.pangu.recovery.backfill import Backfill, SlotQueue, Step
+from feitian_sim.pangu.recovery.map_changes import MapChanges
 
 #: The lanes. Earlier ones go first. ``RESPREAD`` moves misplaced pieces back.
 REPAIR, DRAIN, BALANCE, RESPREAD = LANES = range(4)
@@ -463,7 +463,7 @@ class Copies(NamedTuple):
     lanes: Rows[Lane]
     #: By lane, the bytes that aborted copies had moved.
     aborted: Rows[Lane]
-    #: The time of repair that has counted for each of :data:`feitian_sim.pangu.repair_limits.LIMITS`.
+    #: The time of repair that has counted for each of :data:`feitian_sim.pangu.recovery.repair_limits.LIMITS`.
     limit_ns: Floats
     #: The parts of ``Lane.progress_ns`` in which copies waited for each limit, [lanes, limits].
     waited_ns: Ints
@@ -482,7 +482,7 @@ class Copies(NamedTuple):
     search: TargetSearch
     holders: Ints
     candidates: Ints
-    #: The plan of a policy that backfills (:mod:`feitian_sim.pangu.backfill`).
+    #: The plan of a policy that backfills (:mod:`feitian_sim.pangu.recovery.backfill`).
     steps: Rows[Step]
     backfills: Rows[Backfill]
     slot_queues: Rows[SlotQueue]

@@ -16,7 +16,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.batched.arrays import Ints, Mask
 from feitian_sim.pangu.batched.copies.sampling import TARGETS_BUSY
 from feitian_sim.pangu.batched.copies.state import REPAIR, Copies
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import (
     best_targets,
     choose_free_target,

@@ -14,7 +14,7 @@ import math
 
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.turns import limit_segment_bytes
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.shares import (
     STALLED_NS,
     add_leg,
@@ -48,7 +48,7 @@ from feitian_sim.pangu.batched.copies.state import (
 from feitian_sim.pangu.batched.table.pieces import count_bits, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import Table
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_GROUP
-from feitian_sim.pangu.dispatch import compute_periodic_wait_ns
+from feitian_sim.pangu.config.dispatch import compute_periodic_wait_ns
 
 #: A link with less than this share of the mean capacity of its pool holds its copies up, and so is not pooled.
 _STRAGGLER_RATIO = 0.5

@@ -5,7 +5,7 @@ Requests are drawn in advance (:mod:`feitian_sim.pangu.loads.batched.closed_load
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import compiled, inlined
+from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.requests.state import THINKING, Leg, Traffic
 from feitian_sim.pangu.batched.requests.timers import free_leg, new_leg, schedule

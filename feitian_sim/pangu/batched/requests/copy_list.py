@@ -11,7 +11,7 @@ and leaves it when that disk has served it, however long the other takes.
 from __future__ import annotations
 
 from feitian_sim.hardware.disk.timing import weigh_stream
-from feitian_sim.kernel.compiled import compiled, inlined
+from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.heap import get_copy_at
 from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_flow_ratio, compute_moving_ratio
 from feitian_sim.pangu.batched.copies.state import FAILING, READING, STREAMING, TARGET, WRITING, Copies, Copy, Leg

@@ -9,7 +9,7 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.hardware.disk.timing import QUANTILES, compute_reordered_share
 from feitian_sim.hardware.turns import read_bulk_clock_ns
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import add_hop
 from feitian_sim.pangu.batched.requests.sharing import has_bulk, serve_small_request
 from feitian_sim.pangu.batched.requests.state import BACKGROUND, NEVER, NORMAL, ONLINE, Access, Disk, Leg, Traffic

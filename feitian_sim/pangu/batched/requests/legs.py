@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.hardware.network.messages import PACKET_BYTES
-from feitian_sim.kernel.compiled import compiled, inlined, prefetch
+from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.requests.choice import find_location, listed_server
 from feitian_sim.pangu.batched.requests.disks import queue_sync, queue_transfer, release
 from feitian_sim.pangu.batched.requests.links import (

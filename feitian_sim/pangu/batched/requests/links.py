@@ -11,7 +11,7 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
 from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import limit_segment_bytes
-from feitian_sim.kernel.compiled import compiled, inlined, unsigned
+from feitian_sim.kernel.jit.compiled import compiled, inlined, unsigned
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.batched.requests.state import (
     FLOWING,

@@ -11,7 +11,7 @@ between the client and the primary, and one leg for each piece between the prima
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.compiled import compiled, inlined, prefetch
+from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.requests.choice import (
     choose_nearest,
@@ -65,7 +65,7 @@ from feitian_sim.pangu.batched.requests.state import (
 from feitian_sim.pangu.batched.requests.timers import age_ns, derive_draw, free_leg, new_leg, pop_timer, wait
 from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, find_primary, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import READABLE, Table
-from feitian_sim.pangu.stripe_units import count_bytes_before
+from feitian_sim.pangu.content.stripe_units import count_bytes_before
 
 #: The rows of the table are prefetched this many arrivals ahead.
 _AHEAD = 8

@@ -7,7 +7,7 @@ first disk, which also holds chunks. Records that arrive during a sync share the
 from __future__ import annotations
 
 from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.disks import queue_sync, release
 from feitian_sim.pangu.batched.requests.links import call_ns, queue_message
 from feitian_sim.pangu.batched.requests.state import LOG_REPLYING, LOG_SYNCING, Leg, Request, Traffic

@@ -9,7 +9,7 @@ from __future__ import annotations
 from feitian_sim.hardware.sharing import BURST_BYTES, SPARE_PIECES
 from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import NOT_LEFT_NS, grant_stall, read_bulk_clock_ns, take_turn
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import (
     CROWD,
     can_wait,

@@ -7,7 +7,7 @@ Each ``ratios`` array holds the new time of a unit of work over the old one.
 from __future__ import annotations
 
 from feitian_sim.hardware.turns import rescale_time, rescale_turns
-from feitian_sim.kernel.compiled import compiled
+from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.requests.links import first_hop, link_at
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING, POSITIONING, SENDING, UNLIMITED, Disk, Leg, Traffic

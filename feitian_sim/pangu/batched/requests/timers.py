@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import compiled, inlined, unsigned
+from feitian_sim.kernel.jit.compiled import compiled, inlined, unsigned
 from feitian_sim.pangu.batched.requests.state import BLOCKED, NEVER, Arrival, Leg, Progress, Request, Traffic
 
 

@@ -11,7 +11,7 @@ from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.backfills import Backfills
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, PLACE_BITS, RUNNING, STARTED
-from feitian_sim.pangu.inactive_groups import GroupWrites
+from feitian_sim.pangu.recovery.inactive_groups import GroupWrites
 
 
 class Absences:

@@ -15,7 +15,7 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.arrays import Mask, Numbers
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import IDLE, PLACE_BITS, READABLE
-from feitian_sim.pangu.config import ScrubConfig
+from feitian_sim.pangu.config.cell import ScrubConfig
 
 
 class ContentsOfDisk:

@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.compiled import compiled
+from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, sort_distinct
 from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.pieces import group_width, round_to_units

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.compiled import compiled, inlined, prefetch
+from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
 from feitian_sim.pangu.batched.table.pieces import (
     holds_piece,

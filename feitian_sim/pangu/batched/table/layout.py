@@ -18,7 +18,7 @@ from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, fit_to_groups
-from feitian_sim.pangu.config import DatasetConfig, PanguConfig
+from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import cut, explain_overfull, preloaded, preloaded_disks, prepare, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries

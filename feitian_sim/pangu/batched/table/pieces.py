@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.compiled import inlined
+from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.arrays import Numbers
 from feitian_sim.pangu.batched.table.state import DEAD, IDLE, PLACE_BITS, SILENT, Table
 

@@ -45,7 +45,8 @@ class TableCounts(Record):
     #: See :attr:`.Redundancy.is_interleaved`.
     is_interleaved: bool
     allocation_unit_bytes: int
-    #: A group with fewer live pieces blocks its requests (:mod:`feitian_sim.pangu.inactive_groups`); 0 if none does.
+    #: A group with fewer live pieces blocks its requests (:mod:`feitian_sim.pangu.recovery.inactive_groups`); 0 if none
+    #: does.
     active_pieces: int
     free_pages: int
     lost_groups: int

@@ -20,10 +20,10 @@ import math
 from collections.abc import Collection
 
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.config.throttle import Throttle
+from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.pangu.placement.policy import PlacementPolicy
-from feitian_sim.pangu.throttle import Throttle
 
 #: By default, a dataset of up to this many pieces is not weighted.
 _SMALL = 2_000_000

@@ -8,20 +8,20 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.kernel.compiled import compiled
+from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.pieces import data_count, holds_piece, piece_size, round_to_units
 from feitian_sim.pangu.batched.table.state import DEAD, Table
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import cut, round_up
-from feitian_sim.pangu.inactive_groups import GroupWrites
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import BALANCED_RATIO, boundaries
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen, chosen_many
-from feitian_sim.pangu.room import compute_headroom
+from feitian_sim.pangu.placement.room import compute_headroom
+from feitian_sim.pangu.recovery.inactive_groups import GroupWrites
 
 #: Groups that are placed in one step.
 _BLOCK = 1 << 20

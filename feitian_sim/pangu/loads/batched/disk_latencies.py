@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from feitian_sim.hardware import DataCenter, Machine
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.loads.batched.requests import Requests
 

@@ -1,8 +1,8 @@
 """Turns the request loop's log into histograms, none of whose bins reaches across a cut of the run.
 
-A *cut* is a time at which a segment of :func:`feitian_sim.kernel.incident.divide` may start. The requests of a bin all
-started between the same two cuts, and all ended between the same two cuts or samples. So each is counted in the segment
-in which it would be as a single request. A cut only divides the log: it does not affect the simulation.
+A *cut* is a time at which a segment of :func:`feitian_sim.kernel.measures.incident.divide` may start. The requests of a
+bin all started between the same two cuts, and all ended between the same two cuts or samples. So each is counted in the
+segment in which it would be as a single request. A cut only divides the log: it does not affect the simulation.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from feitian_sim.pangu.batched.copies.state import BALANCE, REPAIR
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests import state
-from feitian_sim.pangu.facts import AtRisk
+from feitian_sim.pangu.facts.core import AtRisk
+from feitian_sim.pangu.facts.moves import BalancePlanned
 from feitian_sim.pangu.loads.batched.request_loads import RequestSource
-from feitian_sim.pangu.move_facts import BalancePlanned
 from feitian_sim.workloads.facts import ArrivalsDropped
 
 #: Bins for each doubling of latency, so that none is wider than 1.6 %.

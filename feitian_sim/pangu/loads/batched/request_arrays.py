@@ -16,7 +16,7 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.requests import state
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, count_stripe_chunks, find_step_bytes
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT_BATCHED

@@ -28,9 +28,8 @@ from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
 from feitian_sim.pangu.batched.requests.speed_changes import rescale_links
 from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
-from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.batched.backlogs import Backlogs
 from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_bytes
 from feitian_sim.pangu.loads.batched.mean_load import (
@@ -46,6 +45,7 @@ from feitian_sim.pangu.loads.batched.mean_load import (
 from feitian_sim.pangu.loads.batched.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
 from feitian_sim.pangu.loads.batched.request_loads import count_stripe_chunks, disk_work
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.pangu.reads.cache_model import SteadyCaches
 
 #: Calls do not wait for pieces of flows that take less than this share of a positioning.
 _NEGLIGIBLE = 0.01

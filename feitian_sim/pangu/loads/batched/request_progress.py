@@ -11,7 +11,7 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING
-from feitian_sim.pangu.facts import Progress
+from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
 
 

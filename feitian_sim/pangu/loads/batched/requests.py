@@ -26,10 +26,10 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND, LoadComplete, Timer, Unfinished, portable_math
-from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.shortfall import ShortenedBacklog, Shortfall
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.shortfall import ShortenedBacklog, Shortfall
 from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
@@ -40,10 +40,10 @@ from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.batched.requests import loop, state, timers
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, UNTESTED_LOAD
 from feitian_sim.pangu.batched.table.layout import Layout
-from feitian_sim.pangu.cache_model import SteadyCaches
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config.cell import PanguConfig
+from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.dataset import first_chunks
-from feitian_sim.pangu.facts import BelowMinimum, ClusterFull, Operation, PageCacheUse
+from feitian_sim.pangu.facts.core import BelowMinimum, ClusterFull, Operation, PageCacheUse
 from feitian_sim.pangu.loads.batched.backlogs import Overload
 from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
 from feitian_sim.pangu.loads.batched.histograms import Histograms
@@ -55,7 +55,7 @@ from feitian_sim.pangu.loads.batched.skipped_calls import SkippedCalls, find_tim
 from feitian_sim.pangu.loads.cache_demand import estimate_demand
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement.policy import full_servers
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.workloads.facts import ArrivalsDropped
 from feitian_sim.workloads.rate_curve import rate_curve
 

@@ -1,4 +1,4 @@
-"""The repair scheduler of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.backfill`).
+"""The repair scheduler of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.recovery.backfill`).
 
 The master knows only the servers of a replica. It takes the replica to be on the disk of its group there. The group of a
 preloaded chunk is given; that of a written one is chosen among the groups on its servers, when the cluster next changes.
@@ -6,8 +6,8 @@ A write during the absence of a server names its group.
 
 A chunk that has no group, whose clone has failed on live servers, or that is being written, is repaired as under any
 other policy. A move that cannot start is tried again later, and a drain may make it meanwhile. Neither happens while its
-backfill is blocked (:mod:`feitian_sim.pangu.blocked_backfills`). The master learns that a disk is full when it rejects a
-copy.
+backfill is blocked (:mod:`feitian_sim.pangu.recovery.blocked_backfills`). The master learns that a disk is full when it
+rejects a copy.
 
 Changes of the map are logged (:mod:`..group_state`), so a new master continues the backfills of the last one.
 
@@ -23,12 +23,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from feitian_sim.kernel import DAY, SECOND
-from feitian_sim.pangu import backfill, repair_limits
-from feitian_sim.pangu.backfill import BackfillPlan, Step, Wanted
-from feitian_sim.pangu.blocked_backfills import Block, BlockedGroups, Blocks, find_blocks
 from feitian_sim.pangu.columns import Column
-from feitian_sim.pangu.inactive_groups import Unfilled
-from feitian_sim.pangu.map_changes import create_map_changes
 from feitian_sim.pangu.master.legal_targets import without
 from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped
 from feitian_sim.pangu.master.moves import Reason
@@ -41,7 +36,12 @@ from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
 from feitian_sim.pangu.placement.mixing import mixed
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.rebalance import Move, keeps_rule
-from feitian_sim.pangu.repair_plan import TARGET, DirectRepair, PieceRepair, Tree, checked_trees
+from feitian_sim.pangu.recovery import backfill, repair_limits
+from feitian_sim.pangu.recovery.backfill import BackfillPlan, Step, Wanted
+from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups, Blocks, find_blocks
+from feitian_sim.pangu.recovery.inactive_groups import Unfilled
+from feitian_sim.pangu.recovery.map_changes import create_map_changes
+from feitian_sim.pangu.recovery.repair_plan import TARGET, DirectRepair, PieceRepair, Tree, checked_trees
 
 #: While backfills run, chunks that join the queue are planned at most this often, since a plan covers all of them.
 _PLAN_EVERY_NS = SECOND

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.plugin_errors import invalid_result
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
 from feitian_sim.pangu.master.repair.slots import RepairSlots

@@ -18,12 +18,12 @@ import numpy as np
 
 from feitian_sim.kernel import YEAR
 from feitian_sim.kernel.components import require_integer
-from feitian_sim.pangu import repair_limits
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
 from feitian_sim.pangu.master.repair.planner import RepairPlanner
 from feitian_sim.pangu.placement.cluster_view import ClusterView, Ints
+from feitian_sim.pangu.recovery import repair_limits
 
 #: Each rank has a queue.
 _MAX_RANK = 1000

@@ -13,10 +13,7 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND, Stream
 from feitian_sim.kernel.components import require_integer
-from feitian_sim.pangu import repair_limits
-from feitian_sim.pangu.blocked_backfills import Block, BlockedGroups
-from feitian_sim.pangu.config import RepairConfig
-from feitian_sim.pangu.inactive_groups import Unfilled
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
@@ -30,7 +27,10 @@ from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE, Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible
-from feitian_sim.pangu.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, checked_trees
+from feitian_sim.pangu.recovery import repair_limits
+from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups
+from feitian_sim.pangu.recovery.inactive_groups import Unfilled
+from feitian_sim.pangu.recovery.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, checked_trees
 
 
 class _Wait(Enum):

@@ -7,13 +7,13 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
+from feitian_sim.pangu.config.throttle import UNLIMITED, Throttle
 from feitian_sim.pangu.master.repair.start_limit import StartLimit
 from feitian_sim.pangu.messages.stripes import Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Mask
-from feitian_sim.pangu.repair_plan import Tree
-from feitian_sim.pangu.throttle import UNLIMITED, Throttle
+from feitian_sim.pangu.recovery.repair_plan import Tree
 
 
 @record

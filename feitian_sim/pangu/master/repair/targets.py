@@ -14,7 +14,7 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import (
     best_targets,
     choose_free_target,

@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, written
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.paced_config import PacedLoad
 from feitian_sim.workloads.popularity_config import Popularity
 

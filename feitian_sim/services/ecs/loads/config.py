@@ -8,7 +8,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, field_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, written
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Direction, Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.measures.metric import Direction, Measured, Metric, Tables, ratio, rows
 
 
 def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:

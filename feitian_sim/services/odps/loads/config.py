@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
 from feitian_sim.services.odps.config import DEFAULT_PROJECT
 from feitian_sim.workloads.paced_config import PacedLoad
 

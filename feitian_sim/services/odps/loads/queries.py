@@ -7,7 +7,7 @@ from collections.abc import Generator, Iterator
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.facts import AnswerRead, SetupStatement, StatementFailed
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad

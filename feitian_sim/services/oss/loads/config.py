@@ -7,8 +7,8 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, written
-from feitian_sim.kernel.config_types import FileOrKeys
-from feitian_sim.kernel.merge import OneValue
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.types import FileOrKeys
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad

@@ -24,7 +24,7 @@ import numpy.typing as npt
 from pydantic import TypeAdapter
 
 from feitian_sim.kernel import ScenarioError, SizeDistribution, Stream, record
-from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.services.oss.loads.config import ObjectsLoad
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.popularity_config import Popularity, UniformPopularity

@@ -17,8 +17,8 @@ from typing import Any, Literal
 from pydantic import Field, ValidationError, model_validator
 
 from feitian_sim.kernel import Duration, ScenarioError, Size, written
-from feitian_sim.kernel.merge import OneValue
-from feitian_sim.kernel.value_errors import format_value_error
+from feitian_sim.kernel.settings.merge import OneValue
+from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.services.ots.config import TableConfig
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.operation_mix import OperationMix, weight

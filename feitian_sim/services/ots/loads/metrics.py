@@ -6,8 +6,8 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Metric, Tables
-from feitian_sim.kernel.request_latency import per_active_s
+from feitian_sim.kernel.measures.metric import Metric, Tables
+from feitian_sim.kernel.measures.request_latency import per_active_s
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 
 

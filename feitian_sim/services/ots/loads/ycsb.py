@@ -13,8 +13,8 @@ from itertools import accumulate
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Simulation, Steps, Stream
-from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TRANSIENT, OtsError

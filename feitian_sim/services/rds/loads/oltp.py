@@ -8,7 +8,7 @@ from itertools import accumulate, count, cycle
 from typing import Any
 
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Steps, Stream
-from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.config import DatabaseConfig, RecordsDataset, TpccDataset, origin_of
 from feitian_sim.services.rds.datasets import RECORDS

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from feitian_sim.pangu.blocks import Block, BlockTable
 from feitian_sim.pangu.chunkserver.block_replicas import BlockReplicas, _OpenReplica
 from feitian_sim.pangu.client.block_chunk import BlockChunk
+from feitian_sim.pangu.content.blocks import Block, BlockTable
 from feitian_sim.pangu.master.block_requests import BlockRequests
 from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.pangu.master.namespace import NamespaceError

@@ -13,7 +13,7 @@ from feitian_sim.pangu.chunkserver.cloning import Cloning
 from feitian_sim.pangu.chunkserver.primary import Primary, WriteSession
 from feitian_sim.pangu.chunkserver.replica_reads import ReplicaReads, Stored
 from feitian_sim.pangu.chunkserver.server import ChunkServer
-from feitian_sim.pangu.content import checksum
+from feitian_sim.pangu.content.extents import checksum
 from feitian_sim.pangu.master import log_records as records
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.chunk_table import Locations

@@ -10,13 +10,13 @@ from feitian_sim.pangu.chunkserver.log_appends import LogAppends
 from feitian_sim.pangu.chunkserver.server import ChunkServer
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.read_operations import ReadOperations
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content.extents import Extent
+from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.log_requests import LogRequests
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.messages.chunks import LogAppended
 from feitian_sim.pangu.messages.master import VersionTaken
-from feitian_sim.pangu.stored_extents import StoredExtents
 from tests.tools.mutants.edits import edit
 from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
 

@@ -1,0 +1,80 @@
+"""Calculations on intervals of time that the metrics of several services share. All times are in seconds."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+
+import numpy as np
+
+from feitian_sim.kernel.measures.columns import blocks
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Tables
+
+#: Start and end; the end is infinity if the interval was still open at the end of the run.
+Interval = tuple[float, float]
+
+
+def merged(intervals: Iterable[Interval]) -> list[Interval]:
+    """The union of intervals in the order of time: those that overlap or touch become one."""
+    union: list[Interval] = []
+    for start_s, end_s in sorted(intervals):
+        if union and start_s <= union[-1][1]:
+            union[-1] = union[-1][0], max(union[-1][1], end_s)
+        else:
+            union.append((start_s, end_s))
+    return union
+
+
+def lengths(intervals: Iterable[Interval], tables: Tables) -> Durations:
+    """Return each interval's length; unfinished ones count until the end of the run, as lower bounds."""
+    start_s, end_s = np.array(list(intervals), dtype=np.float64).reshape(-1, 2).T
+    has_ended = np.isfinite(end_s)
+    return Durations((end_s - start_s)[has_ended], tables.duration_s - start_s[~has_ended])
+
+
+def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: Column, tables: Tables) -> float | None:
+    """Return the longest outage after the warm-up, during which clients needed a service but none was served.
+
+    ``served_s``: the times at which requests were served, in ascending order. The other columns describe the requests;
+    ``end_s`` is infinity for those in flight at the end of the run. An outage starts with the first request that waits or
+    fails. The result is a lower bound if the service had not recovered by the end, and None if there was no request.
+    """
+    if not np.any(end_s >= tables.warmup_s):
+        return None
+    served_s = served_s[np.searchsorted(served_s, tables.warmup_s) :]
+    last_s = min(tables.duration_s, np.max(end_s, where=has_failed | np.isinf(end_s), initial=0.0))
+    of_any, of_failed = _FirstStart(start_s, end_s), _FirstStart(start_s[has_failed], end_s[has_failed])
+
+    def pauses_s(from_s: Column, to_s: Column) -> Column:
+        # A request that succeeded within a gap was served before it: only its response was in flight.
+        first_s = np.minimum(of_any.at(to_s), of_failed.at(from_s))
+        found: Column = np.where(np.isinf(to_s), last_s, to_s) - np.maximum(from_s, first_s)
+        return found
+
+    closed_s, previous_s = 0.0, np.array([tables.warmup_s])
+    for block in blocks(len(served_s)):
+        to_s = served_s[block]
+        closed_s = max(closed_s, float(np.max(pauses_s(np.append(previous_s, to_s[:-1]), to_s))))
+        previous_s = to_s[-1:]
+    open_s = float(pauses_s(previous_s, np.array([math.inf]))[0])
+    return AtLeast(open_s) if open_s > closed_s else closed_s
+
+
+class _FirstStart:
+    """Finds the earliest start of the requests that end at a given time or later."""
+
+    def __init__(self, start_s: Column, end_s: Column) -> None:
+        # Facts are in the order of their ends already. Only the few requests after them need sorting.
+        is_earlier = np.append(end_s[1:] < end_s[:-1], True)
+        in_order = int(np.argmax(is_earlier)) + 1
+        order = in_order + np.argsort(end_s[in_order:])
+        parts = (start_s[:in_order], end_s[:in_order]), (start_s[order], end_s[order])
+        self._parts = [(np.minimum.accumulate(starts[::-1])[::-1], ends) for starts, ends in parts if len(ends)]
+
+    def at(self, times_s: Column) -> Column:
+        """Return that start for each of ``times_s``, or infinity if there is no such request."""
+        found = np.full(len(times_s), math.inf)
+        for earliest_s, end_s in self._parts:
+            places = np.searchsorted(end_s, times_s)
+            np.minimum(found, earliest_s[np.minimum(places, len(end_s) - 1)], out=found, where=places < len(end_s))
+        return found

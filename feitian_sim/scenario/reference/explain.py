@@ -1,0 +1,301 @@
+"""``explain KEY``: documents a scenario key or metric, using the text in the pydantic models."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any, Literal, get_args, get_origin
+
+from annotated_types import Ge, Gt, Le, Lt
+from pydantic import BaseModel, WithJsonSchema
+from pydantic.fields import FieldInfo
+from pydantic_core import PydanticUndefined
+
+from feitian_sim.faults.severity import DRAWN
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.metric import Metric, without_kind
+from feitian_sim.kernel.settings.value_errors import describe
+from feitian_sim.runtime.lint import dotted, nearest, shortened
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.model import platform_model
+from feitian_sim.scenario.renamed import REMOVED, new_name, renamed_metric
+from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
+
+#: Stands for a name that the user chooses, such as that of a task.
+NAME = "NAME"
+_PLAIN = {int: "a whole number", float: "a number", str: "text", bool: "true or false"}
+_BOUNDS = ((Gt, "gt", ">"), (Ge, "ge", ">="), (Lt, "lt", "<"), (Le, "le", "<="))
+
+
+@dataclass(frozen=True, slots=True)
+class Explanation:
+    """The explanation of one key or metric; ``inside`` lists the names below it."""
+
+    key: str
+    type: str
+    unit: str
+    default: str
+    allowed: str
+    description: str
+    inside: tuple[tuple[str, str], ...] = ()
+
+    def __str__(self) -> str:
+        lines = [self.key]
+        for name in ("type", "unit", "default", "allowed"):
+            if value := getattr(self, name):
+                lines.append(f"  {name + ':':<9}{value}")
+        lines += ["", f"  {self.description}"] if self.description else []
+        width = max((len(name) for name, _ in self.inside), default=0)
+        lines += [""] if self.inside else []
+        lines += [f"    {name:<{width}}  {text}".rstrip() for name, text in self.inside]
+        return "\n".join(lines)
+
+
+def explain(key: str) -> Explanation:
+    """Explain a dotted key (``pangu.placement``, ``faults.disk-fail.rate``) or a metric. Raises ScenarioError."""
+    metrics, name, metric, statistic = library(), without_kind(key), None, None
+    # For any other name, split would first search for a similar metric, which is slow.
+    if metrics.find(name) or metrics.find(name.rpartition(".")[0]):
+        with suppress(ValueError):
+            metric, statistic = metrics.split(key)
+    if metric is None:
+        if message := renamed_metric(key):
+            raise ScenarioError(message)
+        return _explain_key(key)
+    which = f"{statistic} of " if statistic else ""
+    inside = tuple((name, "") for name in metric.names()) if metric.statistics and not statistic else ()
+    kind = "metric with many values" if metric.statistics else "metric"
+    return Explanation(key, kind, _unit(metric, key), "", "", f"{which}{metric.definition}", inside)
+
+
+def _unit(metric: Metric, name: str) -> str:
+    is_ratio = without_kind(metric.id).endswith("_ratio") and not name.endswith((".count", ".open"))
+    return "none (a ratio: 0.25 is 25%)" if is_ratio else metric.unit_of(name) or "count"
+
+
+def keys(prefix: str = "") -> list[str]:
+    """The keys under ``prefix``, for completion."""
+    return [name for name, _ in _explain_key(prefix).inside] if prefix else list(field_names(platform_model()))
+
+
+def described_keys() -> Iterator[tuple[str, str]]:
+    """Yield each scenario key and kind with its description. One that occurs in many places has its shortest path."""
+    pending = [("", [Branch(None, platform_model())])]
+    models: set[type[BaseModel]] = set()
+    described: set[tuple[str, str]] = set()
+    for key, found in pending:
+        items = _items(found)
+        for branch in items:
+            if branch.model is None:
+                pending += [(f"{key}.NAME", list(branches(value))) for value in inner(branch, "NAME")]
+            elif branch.model not in models:
+                models.add(branch.model)
+                parent = f"{key}.{branch.tag}" if branch.tag and len(items) > 1 else key
+                if parent != key:
+                    yield parent, _doc(branch.model)
+                for name, field in field_names(branch.model).items():
+                    path, text = f"{parent}.{name}".lstrip("."), format_text(field.description)
+                    pending.append((path, list(branches(annotation_of(field)))))
+                    if text and (name, text) not in described:
+                        described.add((name, text))
+                        yield path, text
+
+
+def _explain_key(key: str) -> Explanation:
+    path = key_path(key.replace("[]", ""))
+    if path is None:
+        raise ScenarioError(f"{key!r} is not a key: write, for example, pangu.repair.rate or faults.disk-fail")
+    found, field = [Branch(None, platform_model())], None
+    # Defaults that the enclosing mapping sets for its keys, where they differ from the keys' own defaults.
+    given: dict[str, Any] = {}
+    own, chosen = "", False
+    for depth, part in enumerate(path):
+        if isinstance(part, int):
+            continue
+        # A kind hides the keys of the same name in other kinds: ``load.read`` is the load, not the weight of reads.
+        items = [branch for branch in _items(found) if branch.tag == part] or _items(found)
+        named_values = _list_named_values(items)
+        value_keys = [name for branch in named_values if branch.model for name in field_names(branch.model)]
+        if part in value_keys and not any(following in value_keys for following in path[depth + 1 : depth + 2]):
+            # The name is left out, as in ``statistics.low``.
+            items = named_values
+        steps = [(step, at) for branch in items for step, at in _named(branch, part, chosen)]
+        if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
+            continue
+        if not steps:
+            raise ScenarioError(_no_such_key(dotted(path[:depth]), str(part), found))
+        # A kind in a list has no default: the list has.
+        is_kind = all(at is None and step.tag == part for step, at in steps)
+        chosen = is_kind
+        field = None if is_kind else next((at for _, at in steps if at is not None), field)
+        found = [step for step, _ in steps]
+        here = given.get(str(part))
+        own = "" if here is None or isinstance(here, dict) else describe(here).strip("'").replace(".0/", "/")
+        given = here if isinstance(here, dict) else _set_by_default(field)
+    explanation = _explanation(key, found, field)
+    return replace(explanation, default=own) if own else explanation
+
+
+def _set_by_default(field: FieldInfo | None) -> dict[str, Any]:
+    """Return the nested values that a field's default object sets differently from its model's defaults."""
+    value = None if field is None else field.get_default(call_default_factory=True, validated_data={})
+    if not isinstance(value, BaseModel):
+        return {}
+    return value.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+
+
+def explain_model(name: str, model: type[BaseModel], kind: str) -> Explanation:
+    """Explain a pluggable policy from its pydantic model: what it does, and its options."""
+    inside = [(option, text) for option, text in _inside([Branch(None, model)]) if option != "kind"]
+    return Explanation(name, kind, "", "", "", _doc(model), tuple(inside))
+
+
+def explain_options(model: type[BaseModel]) -> list[Explanation]:
+    """Explain each option of a pluggable policy in full."""
+    fields = field_names(model).items()
+    return [_explanation(name, list(branches(annotation_of(field))), field) for name, field in fields if name != "kind"]
+
+
+def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
+    names = [name for name, _ in _inside(found)]
+    before = f"{parent}." if parent else ""
+    if remedy := REMOVED.get(before + part):
+        return f"{before}{part} was removed: {remedy}"
+    # ``load.file_size`` is a key too, of whatever kind of load.
+    below = [name for branch in _items(found) if branch.model for name in field_names(branch.model)]
+    if new := new_name(part, [*names, *below], parent):
+        return f"{before}{part} was renamed to {before}{new}"
+    metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
+    near = nearest(part, [*names, *below, *metrics])
+    hint = f"; did you mean {before + near!r}?" if near else ""
+    what = f"{part!r} in {parent}" if parent else f"key or metric {part!r}"
+    return f"there is no {what}{hint} (allowed: {shortened(sorted(names))})"
+
+
+def _items(found: Iterable[Branch]) -> list[Branch]:
+    """Replace lists by their items, so that ``faults.rate`` needs no index."""
+    result: list[Branch] = []
+    for branch in found:
+        item = inner(branch, 0) if branch.model is None and get_origin(branch.annotation) in (tuple, list) else []
+        result += _items(part for annotation in item for part in branches(annotation)) if item else [branch]
+    return result
+
+
+def _list_named_values(mappings: Iterable[Branch]) -> list[Branch]:
+    """Return the types of the values of those ``mappings`` whose keys are names that the user chooses."""
+    return [step for branch in mappings if not branch.model for value in inner(branch, NAME) for step in branches(value)]
+
+
+def _is_name_of_item(found: list[Branch], part: str) -> bool:
+    """Return whether ``part`` could be the name of a list item, like ``etl`` in ``load.etl.clients``."""
+    names = [name for name, _ in _inside(found)]
+    return "name" in names and nearest(part, names) is None
+
+
+def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldInfo | None]]:
+    # Once a kind is chosen, its name again is one of its keys.
+    if branch.tag == part and not chosen:
+        return [(branch, None)]
+    if branch.model is not None:
+        fields = field_names(branch.model)
+        field = fields.get(part)
+        if field is None and (wrapped := getattr(branch.model, "short_for", None)):
+            # The wrapped value may be written directly.
+            return [step for kind in branches(annotation_of(fields[wrapped])) for step in _named(kind, part, chosen)]
+        return [(step, field) for step in branches(annotation_of(field))] if field is not None else []
+    return [(step, None) for annotation in inner(branch, part) for step in branches(annotation)]
+
+
+def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Explanation:
+    values = [branch for branch in found if branch.annotation is not type(None)]
+    models = [branch.model for branch in values if branch.model]
+    description = format_text(field.description) if field else ""
+    if not description or (len(models) == 1 and _doc(models[0]) and key.endswith(str(values[0].tag))):
+        description = _doc(models[0]) if models else description
+    default = "" if field is None or field.is_required() else _default(field)
+    kinds = dict.fromkeys(kind for branch in values for kind in _types(branch))
+    inside = _inside(values) or tuple((f"{NAME}.{name}", text) for name, text in _inside(_list_named_values(values)))
+    return Explanation(key, " or ".join(kinds), "", default, _allowed(values, field), description, inside)
+
+
+def _default(field: FieldInfo) -> str:
+    value: Any = field.get_default(call_default_factory=True, validated_data={})
+    # A default that is not validated is a placeholder for a value that comes from a data file.
+    if value is PydanticUndefined or field.validate_default is False:
+        return ""
+    if value is None:
+        return "none"
+    if isinstance(value, BaseModel):
+        return "see below"
+    if isinstance(value, (tuple, list, dict)):
+        return "empty" if not value else describe(value)
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _types(branch: Branch) -> list[str]:
+    """Describe the allowed types of a key. A constant may be written as a mapping or as a bare value."""
+    value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
+    drawn = ["{between: [low, high]}, drawn for each injection"] if DRAWN in branch.metadata else []
+    return [*(_type(step) for step in (branches(annotation_of(value)) if value else ())), _type(branch), *drawn]
+
+
+def _type(branch: Branch) -> str:
+    for item in branch.metadata:
+        if isinstance(item, WithJsonSchema) and item.json_schema:
+            return str(item.json_schema.get("description", "text"))
+    if branch.model is not None:
+        return "a mapping"
+    origin = get_origin(branch.annotation)
+    if origin in (tuple, list):
+        return "a list"
+    if isinstance(origin, type) and issubclass(origin, Mapping):
+        return "a mapping"
+    return "one of these" if origin is Literal else _PLAIN.get(branch.annotation, "anything")
+
+
+def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
+    names = [
+        str(value)
+        for branch in values
+        if get_origin(branch.annotation) is Literal
+        for value in get_args(branch.annotation)
+    ]
+    bounds = [
+        f"{sign} {getattr(item, name)}"
+        for item in (field.metadata if field else [])
+        for kind, name, sign in _BOUNDS
+        if isinstance(item, kind)
+    ]
+    return shortened(list(dict.fromkeys([*names, *bounds])))
+
+
+def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
+    """The names below a key: the kinds of a tagged union, or the keys of a mapping."""
+    items = {(branch.tag, branch.model): branch for branch in _items(found) if branch.model is not None}
+    if len(items) > 1 and all(tag for tag, _ in items) and any("kind" in model.model_fields for _, model in items):
+        named = [(tag or "", _doc(model)) for tag, model in items]
+    else:
+        every = [
+            (name, format_text(field.description)) for _, model in items for name, field in field_names(model).items()
+        ]
+        # For a member of a tagged union, ``kind`` adds no information.
+        named = [(name, text) for name, text in every if text or name != "kind"]
+    # If several kinds have the same key, the first is shown.
+    return tuple((name, _first_sentence(text)) for name, text in dict(reversed(named)).items())[::-1]
+
+
+def format_text(text: str | None) -> str:
+    """A docstring or a description as one line of plain text."""
+    return " ".join((text or "").replace("``", "").split())
+
+
+def _doc(model: type[BaseModel]) -> str:
+    # A generic model that was given its type has no docstring of its own.
+    origin = model.__pydantic_generic_metadata__["origin"] or model
+    return format_text(origin.__doc__)
+
+
+def _first_sentence(text: str | None) -> str:
+    return " ".join((text or "").split()).split(". ")[0].rstrip(".")

@@ -1,0 +1,204 @@
+"""All names that ``explain`` knows: scenario keys, metrics, fact tables, messages, policies, roles, faults and workloads.
+
+One name can mean several things: ``pangu.repair`` is both a scenario section and a fact table.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import fields, replace
+from functools import cache
+from importlib import import_module
+from pathlib import Path
+from typing import get_type_hints
+
+from pydantic import BaseModel
+
+from feitian_sim.faults.triggers import declared_records
+from feitian_sim.kernel import Fact, ScenarioError
+from feitian_sim.runtime.lint import nearest
+from feitian_sim.scenario.design_rows import DESIGN_ROWS
+from feitian_sim.scenario.invariants import ids_and_names, known_invariants
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.reference.explain import Explanation, explain, explain_model, explain_options, format_text, keys
+from feitian_sim.scenario.reference.preset_list import list_presets
+from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
+from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
+
+#: Modules with facts that are neither named ``*facts`` nor in a package ``facts``.
+_OTHER_MODULES = (
+    "kernel.measures.plugin_metrics",
+    "kernel.measures.shortfall",
+    "kernel.simulation",
+    "kernel.measures.unfinished",
+)
+#: The ids of policies by the key at which they are named.
+CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {
+    choice.key: choice.table for subsystem in SUBSYSTEMS for choice in subsystem.choices if choice.table
+}
+#: The roles that a fault's target can name, and what their processes do.
+ROLES: Mapping[str, str] = {
+    "nuwa.server": "A server of the coordination service; the servers keep a replicated log",
+    "kuafu.proxy": "The proxy that carries the remote calls of a machine, if kuafu.proxies is set",
+    "zhongkui.authority": "A server that issues and revokes capabilities; one is elected",
+    "zhongkui.agent": "The agent on every machine that fetches keys and revocations",
+    "pangu.master": "A metadata server of the file system; the masters keep a replicated log",
+    "pangu.chunkserver": "The server on every storage machine that keeps replicas of chunks",
+    "fuxi.master": "The FuxiMaster, which grants the resources of machines to applications; one is elected",
+    "fuxi.tubo": "Tubo, the agent on every server that starts, watches and kills the processes of applications",
+    "fuxi.jobmaster": "The master of one job or service, which requests resources and assigns work",
+    "fuxi.worker": "A process that does the work of a job or a service",
+    "shennong.master": "A master of the monitoring system, which tracks agents and subscriptions; one is elected",
+    "shennong.monitor": "A server that evaluates alarm rules; one is elected",
+    "shennong.analysis": "A server that aggregates metrics and finds the root causes of alarms; one is elected",
+    "shennong.agent": "The agent on every server that samples metrics",
+    "dayu.master": "A server of the configuration database; the leader controls rollouts",
+    "dayu.source": "The server from which all software packages come",
+    "dayu.node": "The daemon on every server that installs and restarts processes",
+    "oss.server": "A front-end server of the object store",
+    "ecs.master": "A master that places and manages virtual machines; one is elected",
+    "ecs.host": "The agent on every host that runs virtual machines",
+    "rds.agent": "The agent on every host that upgrades database members; its leader and followers stand for members",
+    "rds.primary": "The database server that commits transactions, in its virtual machine",
+    "rds.standby": "The database server that can replace the primary, in its virtual machine",
+    "rds.replica": "A read replica of a database, in its virtual machine",
+    "odps.master": "A master that accepts queries and runs them as jobs; one is elected",
+    "ace.control": "A control server that scales and releases web applications; one is elected",
+    "ace.router": "A load balancer for the requests of web applications",
+}
+#: Lists of the scenario whose items have a kind.
+_LISTS = ("faults", "load", "operations")
+_COLUMNS = {int: "a whole number", float: "a number", str: "text", bool: "true or false"}
+_UNITS = {"_bytes": "bytes", "_bps": "bit/s", "_ratio": "ratio"}
+
+
+@cache
+def fact_kinds() -> Mapping[str, type[Fact]]:
+    """Every kind of fact by its name, in order."""
+    root = Path(__file__).parents[2]
+    paths = [*root.rglob("*facts.py"), *root.rglob("facts/[!_]*.py")]
+    files = (path.relative_to(root).with_suffix("") for path in paths)
+    found = {
+        item.kind: item
+        for name in (*_OTHER_MODULES, *(".".join(file.parts) for file in files))
+        for item in vars(import_module(f"feitian_sim.{name}")).values()
+        if isinstance(item, type) and issubclass(item, Fact) and item is not Fact
+    }
+    return dict(sorted(found.items()))
+
+
+def meanings(name: str) -> tuple[Explanation, ...]:
+    """Return an explanation for each thing called ``name``.
+
+    If there is none, raises ScenarioError with the closest known name.
+    """
+    if options := _explain_policy_key(name):
+        return options
+    if name in DESIGN_ROWS:
+        row = DESIGN_ROWS[name]
+        kind = f"a row of `feitian assess`; {row.better} is better"
+        return (Explanation(name, kind, row.unit, "", "", row.definition),)
+    found: list[Explanation] = []
+    rejection: ScenarioError | None = None
+    try:
+        found.append(explain(name))
+    except ScenarioError as error:
+        rejection = error
+    if name in fact_kinds():
+        found.append(_explain_facts(fact_kinds()[name]))
+    if metric := METRICS.get(name) or GAUGES.get(name):
+        found.append(Explanation(name, f"a metric of each {subject_of(name)}", metric.unit, "", "", metric.definition))
+    if name in ROLES:
+        found.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
+    for invariant in known_invariants():
+        if invariant.is_among([name]):
+            subject = "recovery" if invariant.when == "liveness" else "safety"
+            kind = f"an invariant of {subject} (id {invariant.id}, name {invariant.name})"
+            found.append(
+                Explanation(
+                    name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it checked: {invariant.advice()}."
+                )
+            )
+    for key, table in CHOICES.items():
+        if name in table:
+            found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
+    for preset in list_presets():
+        if name == preset.name:
+            values = tuple((key, json.dumps(value).strip('"')) for key, value in preset.values.items())
+            text = preset.meaning + "." + f" To change a value, write {{preset: {name}, KEY: VALUE}}." * bool(values)
+            found.append(Explanation(name, f"{preset.noun}, as in {preset.key}: {name}", "", "", "", text, values))
+    head = name.partition(".")[0]
+    found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
+    if not found and (module := declared_records(head).get(name)):
+        found.append(_explain_record(name, module))
+    if rejection is not None and not found:
+        raise ScenarioError(_with_nearest(name, str(rejection))) from None
+    return tuple(found)
+
+
+def _explain_policy_key(name: str) -> tuple[Explanation, ...]:
+    """Explain a policy or an option below the key that chooses it, as ``pangu.placement.copyset.scatter_width``."""
+    explanations = []
+    for key, table in CHOICES.items():
+        for kind, model in table.items() if name.startswith(f"{key}.") else ():
+            if name == f"{key}.{kind}":
+                explanations.append(explain_model(name, model, f"a policy, as in {key}: {kind}"))
+            for option in explain_options(model):
+                full_name = f"{key}.{kind}.{option.key}"
+                if name in (full_name, f"{key}.{option.key}"):
+                    explanations.append(replace(option, key=full_name))
+    return tuple(explanations)
+
+
+def _is_key(section: str, name: str) -> bool:
+    # ``nuwa.log`` is a key of the scenario and none of the load that is called nuwa.
+    head, _, rest = name.partition(".")
+    return not rest or rest.partition(".")[0] in keys(f"{section}.{head}")
+
+
+def _with_nearest(name: str, rejection: str) -> str:
+    if " was removed: " in rejection or " was renamed to " in rejection:
+        return rejection
+    ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
+    ids += declared_records(name.partition(".")[0]) if name != name.lower() else ()
+    near = nearest(
+        name,
+        [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(known_invariants())],
+    )
+    # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
+    key = re.search(r"did you mean '([^']+)'", rejection)
+    near = nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
+    return f"there is no {name!r}; did you mean {near!r}?" if near else rejection
+
+
+def _explain_record(name: str, module: str) -> Explanation:
+    """Explain a message: its meaning and its fields."""
+    what = getattr(import_module(module), name.partition(".")[2])
+    kind = "a message or a part of one" if module.endswith("messages") else "a record"
+    usage = f"a fault can wait for one that is sent as a request or one-way message: when: {{message: {name}}}"
+    inside = tuple((field.name, str(field.type)) for field in fields(what))
+    return Explanation(name, f"{kind}; {usage}", "", "", "", format_text(what.__doc__), inside)
+
+
+def _explain_facts(what: type[Fact]) -> Explanation:
+    """Explain a fact table: the meaning of a row, and the table's columns."""
+    hints = get_type_hints(what)
+    columns = [("time_s", "s; when it happened, since the start of the run")]
+    for field in what.field_names:
+        if field.endswith("_ns"):
+            columns.append((f"{field[:-3]}_s", "s"))
+        else:
+            unit = next((unit for ending, unit in _UNITS.items() if field.endswith(ending)), "")
+            columns.append((field, unit or _COLUMNS.get(hints[field], "text")))
+    kept = "only checks read it, no table is kept" if what.detail else "a row for each time that it happened"
+    return Explanation(
+        what.kind,
+        f"a table of facts: {kept}",
+        "",
+        "",
+        "",
+        format_text(what.__doc__),
+        tuple(columns),
+    )
