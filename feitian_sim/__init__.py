@@ -74,7 +74,7 @@ if TYPE_CHECKING:
         WhyResults,
     )
     from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError, ScenarioWarning
-    from feitian_sim.report.style import paper_style
+    from feitian_sim.report.figures.drawing.style import paper_style
 
 __all__ = [
     "CheckResults",

@@ -58,7 +58,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         _limit_full_collections(patch)
         # Figures are built and written, but rendering them would take most of the time of many tests.
         if not item.get_closest_marker("rendered"):
-            patch.setattr("feitian_sim.report.figure_builder.Drawing.image", lambda *_: b"<svg></svg>")
+            patch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.image", lambda *_: b"<svg></svg>")
         if durations.get_tier(item) != "fast":
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")

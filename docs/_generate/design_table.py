@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from feitian_sim.experiments.assessment.model import Assumptions
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition
-from feitian_sim.report.design_rows import list_rows
 from feitian_sim.report.model import Row
+from feitian_sim.report.sections.design_rows import list_rows
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, find_row
 
 from .markup import definition, joined

@@ -18,8 +18,8 @@ def execution_of(output: Path, jobs: int, engine: str, scheduler: str | None, fi
 def draw(folder: Path) -> list[Path]:
     """Write the figures and the HTML report of a results folder."""
     # Drawing needs matplotlib, whose import takes a second, so it is imported after the simulation.
+    from feitian_sim.report.figures.study.catalogue import no_figure_reason
     from feitian_sim.report.render import report
-    from feitian_sim.report.study_figures import no_figure_reason
 
     paths = report(folder)
     if reason := no_figure_reason(folder):

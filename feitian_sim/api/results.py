@@ -20,10 +20,10 @@ from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import build_report
-from feitian_sim.report.kinds.durability import tabulate_estimates
+from feitian_sim.report.commands.durability import tabulate_estimates
+from feitian_sim.report.formats.notebook import format_cell
+from feitian_sim.report.formats.terminal import ESCAPES, format_screen
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
-from feitian_sim.report.renderers.notebook import format_cell
-from feitian_sim.report.renderers.terminal import ESCAPES, format_screen
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -84,8 +84,8 @@ class _Plotted(_Study):
     @cached_property
     def _plots(self) -> Any:
         # matplotlib is imported only when a figure is drawn.
+        from feitian_sim.report.figures.study.catalogue import StudyPlots
         from feitian_sim.report.plots import Plots
-        from feitian_sim.report.study_figures import StudyPlots
 
         directory = self.directory.absolute()
         return Plots(directory) if kind_of(directory).name == "run" else StudyPlots(directory)
@@ -215,7 +215,7 @@ class DesignResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws the matplotlib Figure ``recovery`` or ``outages``."""
-        from feitian_sim.report.kinds.assessment import create_plotter
+        from feitian_sim.report.commands.assessment import create_plotter
 
         return create_plotter(self.directory)
 
@@ -246,7 +246,7 @@ class DurabilityResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws the matplotlib Figure ``pareto``, the default, or ``methods``."""
-        from feitian_sim.report.durability import create_plotter
+        from feitian_sim.report.figures.study.durability import create_plotter
 
         return create_plotter(self.directory)
 
@@ -290,7 +290,7 @@ class SensitivityResults(_Study):
     @property
     def plot(self) -> Any:
         """Draws ``tornado``, a matplotlib Figure. That raises ScenarioError if no setting moves the metric."""
-        from feitian_sim.report import tornado
+        from feitian_sim.report.figures.study import tornado
         from feitian_sim.report.plots import Plotter
 
         return Plotter({"tornado": tornado.draw}, self._findings, None)

@@ -84,7 +84,7 @@ def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: s
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.results.summary import definitions_of
     from feitian_sim.kernel.measures.diagnostic import Severity, sort_diagnostics
-    from feitian_sim.report.kinds.compare import describe_comparison
+    from feitian_sim.report.commands.compare import describe_comparison
     from feitian_sim.scenario.metrics import library
 
     comparison = replace(

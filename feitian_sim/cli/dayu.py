@@ -270,7 +270,7 @@ def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
 def _print_run(directory: Path, used_lines: int) -> None:
     """Print the report of the run on the rest of the screen."""
     from feitian_sim.report.build import build_report
-    from feitian_sim.report.renderers.terminal import format_footer, format_screen
+    from feitian_sim.report.formats.terminal import format_footer, format_screen
 
     report = build_report(directory)
     page = directory / "report.html"

@@ -69,7 +69,7 @@ def explore_command(directory: Path, run: int, from_s: float, to_s: float, outpu
     """
     from feitian_sim.cli.output import shown_path
     from feitian_sim.report.console.page import write_page
-    from feitian_sim.report.stored_run import StoredRun
+    from feitian_sim.report.data.stored_run import StoredRun
 
     written = write_page(StoredRun(directory, run), output, from_s, to_s)
     for notice in written.notices:

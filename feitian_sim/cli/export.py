@@ -31,7 +31,7 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
     """Write a job from the results folder DIR as a WfFormat document."""
     from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
-    from feitian_sim.report.wfformat import write_job
+    from feitian_sim.report.formats.wfformat import write_job
 
     folder = locate(directory)
     with wrapping_os_errors(folder):
@@ -60,8 +60,8 @@ def perfetto_command(
     from feitian_sim.cli.progress import shown_progress
     from feitian_sim.experiments.replay.call_recording import CallRecording, record_calls
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.report.perfetto import check_installed, write_trace
-    from feitian_sim.report.stored_run import StoredRun
+    from feitian_sim.report.data.stored_run import StoredRun
+    from feitian_sim.report.formats.perfetto import check_installed, write_trace
 
     check_installed()
     stored, recording = StoredRun(directory, run), CallRecording(from_s, to_s, maximum)

@@ -103,7 +103,7 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
         )
     elif imported.machines and "pangu" in imported.scenario:
         from feitian_sim.cli.progress import progress_listener
-        from feitian_sim.report.today import format_today
+        from feitian_sim.report.commands.today import format_today
 
         with progress_listener(False, lambda step: (0.0, f"today: {step}")) as notify:
             assert notify is not None

@@ -26,7 +26,7 @@ def print_json(document: object) -> None:
 
 def print_report(report: Report, *, everything: bool = False) -> None:
     """Print a report without its footer: one screen, or else ``everything``."""
-    from feitian_sim.report.renderers.terminal import WIDTH, format_screen
+    from feitian_sim.report.formats.terminal import WIDTH, format_screen
 
     width = min(WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
     click.echo(format_screen(report, width=width, everything=everything))

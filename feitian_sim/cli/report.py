@@ -49,7 +49,7 @@ def report_command(
 def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:
     from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
-    from feitian_sim.report.study_figures import no_figure_reason
+    from feitian_sim.report.figures.study.catalogue import no_figure_reason
 
     folder = locate(directory)
     with wrapping_os_errors(folder):

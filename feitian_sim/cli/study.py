@@ -72,7 +72,7 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     from feitian_sim.api.execution import execution_of
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.build import build_report
-    from feitian_sim.report.renderers.terminal import format_footer
+    from feitian_sim.report.formats.terminal import format_footer
 
     as_json = given["as_json"]
     progress = ExitStack()

@@ -15,8 +15,8 @@ from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.measures.metric import without_kind
-from feitian_sim.report.evidence import describe_evidence
 from feitian_sim.report.model import Listing, Priority, Report, Row, Section, Table, list_metrics
+from feitian_sim.report.sections.evidence import describe_evidence
 
 _SCENARIO_FILE = "scenario.resolved.yaml"
 #: The entries of the manifest that say how the results were made.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Literal
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 
 if TYPE_CHECKING:
-    from feitian_sim.report.gallery import Gallery
+    from feitian_sim.report.figures.drawing.gallery import Gallery
 
 
 class Priority(IntEnum):

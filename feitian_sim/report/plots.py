@@ -13,10 +13,10 @@ import numpy as np
 from matplotlib.axes import Axes
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.figure_builder import Drawing, Layout, Omitted, draw_named
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN, PAGE_IN
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted, draw_named
+from feitian_sim.report.figures.drawing.style import COLUMN_IN, PAGE_IN
+from feitian_sim.report.figures.run import FIGURES
 
 
 class Plotter:

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.confinement import write_file
 from feitian_sim.report.build import build_report
-from feitian_sim.report.gallery import Gallery
+from feitian_sim.report.figures.drawing.gallery import Gallery
+from feitian_sim.report.figures.drawing.style import DRAWN
+from feitian_sim.report.formats.html import PAGE_FILE, format_page
 from feitian_sim.report.model import Report
-from feitian_sim.report.renderers.html import PAGE_FILE, format_page
-from feitian_sim.report.style import DRAWN
 
 
 def render(folder: str | Path, formats: Sequence[str] = DRAWN, width_in: float | None = None) -> list[Path]:

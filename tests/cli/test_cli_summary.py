@@ -17,7 +17,7 @@ from feitian_sim.experiments.answer.answer import default_headlines
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.metric import Metric, Tables
 from feitian_sim.report.build import build_report
-from feitian_sim.report.renderers.terminal import format_footer, format_screen
+from feitian_sim.report.formats.terminal import format_footer, format_screen
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import measure_whole_run

@@ -182,9 +182,9 @@ def test_a_setting_that_every_variant_replaces_is_reported(other, count):
 
 @pytest.mark.parametrize("has_host", [False, True])
 def test_labels_are_no_formulas_but_powers_of_ten_are(has_host):
-    from feitian_sim.report.axis_units import Scale
-    from feitian_sim.report.figure_builder import FigureBuilder
-    from feitian_sim.report.style import paper_style
+    from feitian_sim.report.figures.drawing.builder import FigureBuilder
+    from feitian_sim.report.figures.drawing.style import paper_style
+    from feitian_sim.report.figures.drawing.units import Scale
 
     axes = [Figure().add_subplot()] if has_host else None
     with paper_style():

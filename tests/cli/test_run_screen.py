@@ -20,11 +20,11 @@ from feitian_sim.experiments.results.rollout_history import RolloutHistory
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger, divide
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
+from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.report.model import Priority, Report, Text
-from feitian_sim.report.renderers.terminal import format_screen
-from feitian_sim.report.run_loads import describe_loads
-from feitian_sim.report.run_outcomes import state_alarms, state_rollouts
-from feitian_sim.report.run_timeline import describe_timeline
+from feitian_sim.report.sections.outcomes import state_alarms, state_rollouts
+from feitian_sim.report.sections.timeline import describe_timeline
+from feitian_sim.report.sections.workloads import describe_loads
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
 from tests.support.load_requests import requests_at

@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.report.run_timeline import describe_other_decisions, describe_timeline
+from feitian_sim.report.sections.timeline import describe_other_decisions, describe_timeline
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.report.incidents import tables
 

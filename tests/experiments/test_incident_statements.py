@@ -9,9 +9,9 @@ from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
 from feitian_sim.pangu.subsystem import PANGU
-from feitian_sim.report import run_loads
-from feitian_sim.report.latency_samples import LatencySample, trace_percentile
-from feitian_sim.report.run_loads import describe_loads, format_totals
+from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
+from feitian_sim.report.sections import workloads as run_loads
+from feitian_sim.report.sections.workloads import describe_loads, format_totals
 from feitian_sim.runtime.segment_stats import WindowStats
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text

@@ -4,9 +4,9 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import loads
-from feitian_sim.report import curves
-from feitian_sim.report.figures import goodput, repair
-from feitian_sim.report.latency_samples import LatencySample
+from feitian_sim.report.data import curves
+from feitian_sim.report.data.latency_samples import LatencySample
+from feitian_sim.report.figures.run import goodput, repair
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.tools.accuracy.figures import check_figures

@@ -1,6 +1,6 @@
 """The assumptions below a table of designs."""
 
-from feitian_sim.report.design_table import _tabulate_assumptions
+from feitian_sim.report.sections.design_table import _tabulate_assumptions
 from tests.support.design_tables import create_assessment, create_table
 
 

@@ -11,12 +11,12 @@ import pytest
 from feitian_sim.experiments.assessment.model import Assessment, Missing, RepairOutcome
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.design_figures import DesignPlots, average_curves, combine_chances, draw_designs
-from feitian_sim.report.design_rows import list_rows
-from feitian_sim.report.kinds.assessment import describe_assessment
-from feitian_sim.report.renderers.html import format_page
-from feitian_sim.report.renderers.terminal import format_screen
-from feitian_sim.report.style import POLICY_STYLES
+from feitian_sim.report.commands.assessment import describe_assessment
+from feitian_sim.report.figures.drawing.style import POLICY_STYLES
+from feitian_sim.report.figures.study.designs import DesignPlots, average_curves, combine_chances, draw_designs
+from feitian_sim.report.formats.html import format_page
+from feitian_sim.report.formats.terminal import format_screen
+from feitian_sim.report.sections.design_rows import list_rows
 from tests.support.design_tables import create_assessment, create_loss, create_risk, create_table
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from feitian_sim.experiments.answer.triggers import fault_windows
-from feitian_sim.report.run_data import RunData
+from feitian_sim.report.data.run_data import RunData
 from tests.support.report.incidents import started, tables
 from tests.support.report.synthetic_results import END_S, FAULT_S
 

@@ -12,13 +12,13 @@ from matplotlib.colors import same_color
 from matplotlib.lines import Line2D
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.build import build_report
-from feitian_sim.report.figure_builder import Drawing, FigureBuilder
-from feitian_sim.report.figures import FIGURES, SUBJECTS
-from feitian_sim.report.series import Series
-from feitian_sim.report.study_figures import draw_study
-from feitian_sim.report.style import BLUE, SeriesStyle
+from feitian_sim.report.data.series import Series
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder
+from feitian_sim.report.figures.drawing.style import BLUE, SeriesStyle
+from feitian_sim.report.figures.drawing.units import Scale
+from feitian_sim.report.figures.run import FIGURES, SUBJECTS
+from feitian_sim.report.figures.study.catalogue import draw_study
 
 CELL = """
 name: cell

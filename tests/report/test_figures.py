@@ -12,13 +12,13 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.tables import write_columns
-from feitian_sim.report.figure_builder import CSV_HEADER, Drawing
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.gallery import gallery
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import CSV_HEADER, Drawing
+from feitian_sim.report.figures.drawing.gallery import gallery
+from feitian_sim.report.figures.drawing.style import COLUMN_IN, CYCLE, FORMATS, PAGE_IN
+from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.report.plots import Plots
 from feitian_sim.report.render import render
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN, CYCLE, FORMATS, PAGE_IN
 from tests.support.report.synthetic_results import DURATION_S, write_results
 
 

@@ -12,9 +12,9 @@ import pytest
 
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.build import build_report
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.render import report
-from feitian_sim.report.renderers.html import format_page
-from feitian_sim.report.run_data import RunData
 from tests.support.report.synthetic_results import write_results
 
 pytestmark = pytest.mark.rendered
@@ -151,7 +151,7 @@ def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
 def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("feitian_sim.report.figure_builder.Drawing.image", lambda *_: b"<svg></svg>")
+    monkeypatch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.image", lambda *_: b"<svg></svg>")
     *figures, html = report(write_results(tmp_path))
     shown = re.findall(r'<figure id="figure-([\w-]+)"', html.read_text(encoding="utf-8"))
     assert len(shown) > 3

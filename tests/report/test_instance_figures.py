@@ -8,10 +8,10 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel.measures.tables import write_columns
-from feitian_sim.report.figure_builder import Drawing, Omitted
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
+from feitian_sim.report.figures.drawing.style import COLUMN_IN
+from feitian_sim.report.figures.run import FIGURES
 from tests.support.report.synthetic_jobs import FAULT_S, texts, write_job_results
 
 _SAMPLED = ("hosts", "used_hosts", "instances", "cores", "sold_cores", "memory_bytes", "sold_memory_bytes")

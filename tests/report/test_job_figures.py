@@ -11,14 +11,14 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel.measures.tables import read_columns, write_columns
-from feitian_sim.report.figure_builder import Drawing, Omitted
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.figures.completion import shares
-from feitian_sim.report.figures.dag import layered
-from feitian_sim.report.figures.gantt import lanes, some_machines
-from feitian_sim.report.figures.jobs import ShownTask, critical_path, most_eventful_job, tasks_of
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
+from feitian_sim.report.figures.drawing.style import COLUMN_IN
+from feitian_sim.report.figures.run import FIGURES
+from feitian_sim.report.figures.run.completion import shares
+from feitian_sim.report.figures.run.dag import layered
+from feitian_sim.report.figures.run.gantt import lanes, some_machines
+from feitian_sim.report.figures.run.jobs import ShownTask, critical_path, most_eventful_job, tasks_of
 from tests.support.report.synthetic_jobs import BIG, DURATION_S, FAULT_S, WIDE, write_job_results
 
 NAMES = ("resources", "job-queue", "completion", "job-gantt", "job-dag", "quota", "decisions", "service")

@@ -8,9 +8,9 @@ import pytest
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Effect, Timeline, Trigger, divide
-from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.figure_builder import FigureBuilder
-from feitian_sim.report.timeline import draw_marks
+from feitian_sim.report.figures.drawing.builder import FigureBuilder
+from feitian_sim.report.figures.drawing.time_axis import draw_marks
+from feitian_sim.report.figures.drawing.units import Scale
 
 _KILL = {"kind": "process-kill", "restart_after": "2s", "target": {"leader": "nuwa.server"}}
 GROUP = {

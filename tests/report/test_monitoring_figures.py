@@ -14,10 +14,10 @@ from feitian_sim.experiments.results.statistics import over_runs
 from feitian_sim.experiments.results.summary import metric_row, units_of
 from feitian_sim.kernel.measures.metric import measure, measure_kinds
 from feitian_sim.kernel.measures.tables import write_columns
-from feitian_sim.report.figure_builder import Drawing, Omitted
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN, PAGE_IN
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
+from feitian_sim.report.figures.drawing.style import COLUMN_IN, PAGE_IN
+from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.shennong.metrics import METRICS
 
 DURATION_S = 6 * 3600.0

@@ -15,11 +15,11 @@ import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Durations
-from feitian_sim.report import overlays
-from feitian_sim.report.comparison import Compared, list_metric_pairs
-from feitian_sim.report.run_curves import Quantiles
-from feitian_sim.report.series import Series, average_steps, average_windows
-from feitian_sim.report.style import POLICY_STYLES, VARIANTS, WINDOW_FILLS
+from feitian_sim.report.data.run_curves import Quantiles
+from feitian_sim.report.data.series import Series, average_steps, average_windows
+from feitian_sim.report.figures.drawing.style import POLICY_STYLES, VARIANTS, WINDOW_FILLS
+from feitian_sim.report.figures.study import overlays
+from feitian_sim.report.figures.study.comparison import Compared, list_metric_pairs
 
 RESPONSE = "workloads.request_response_s"
 QUEUE = {

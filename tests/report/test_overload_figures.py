@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.plots import Plots
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.run_loads import describe_loads
+from feitian_sim.report.sections.workloads import describe_loads
 
 pytestmark = pytest.mark.slow
 PAUSE = """\

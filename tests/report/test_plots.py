@@ -8,9 +8,9 @@ import pytest
 from matplotlib.figure import Figure
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.figures import FIGURES
+from feitian_sim.report.data.variants import SweepAxis
+from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.report.plots import Plots
-from feitian_sim.report.variants import SweepAxis
 
 
 @pytest.mark.rendered

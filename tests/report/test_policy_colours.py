@@ -8,7 +8,7 @@ from itertools import permutations
 import pytest
 
 from feitian_sim.pangu.placement import POLICIES
-from feitian_sim.report.style import POLICY_STYLES, choose_styles
+from feitian_sim.report.figures.drawing.style import POLICY_STYLES, choose_styles
 from tests.support.paths import REPOSITORY
 
 KEY = "pangu.placement"
@@ -65,6 +65,6 @@ def test_variants_of_one_colour_differ_as_lines_and_as_points(variants: list[dic
 
 
 def test_no_figure_of_a_study_colours_variants_by_their_position():
-    sources = {path.name: path.read_text(encoding="utf-8") for path in (REPOSITORY / "feitian_sim/report").glob("*.py")}
+    sources = {path.name: path.read_text(encoding="utf-8") for path in (REPOSITORY / "feitian_sim/report").rglob("*.py")}
     by_position = re.compile(r"VARIANTS\[|CYCLE\[(number|index)")
     assert [name for name, source in sources.items() if by_position.search(source)] == ["style.py"]

@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.report.run_curves import read_run
+from feitian_sim.report.data.run_curves import read_run
 
 
 @pytest.mark.parametrize("model", ["explicit", "batched"])

@@ -16,11 +16,11 @@ from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.build import build_report
-from feitian_sim.report.evidence import describe_evidence
+from feitian_sim.report.formats.notebook import format_cell
+from feitian_sim.report.formats.terminal import format_footer, format_screen
 from feitian_sim.report.model import Link, Priority, Report, Row, Table, Text
 from feitian_sim.report.render import report as write_page
-from feitian_sim.report.renderers.notebook import format_cell
-from feitian_sim.report.renderers.terminal import format_footer, format_screen
+from feitian_sim.report.sections.evidence import describe_evidence
 
 ANSWER = Text(sentences=["It takes <b>42</b> s."], priority=Priority.ANSWER)
 

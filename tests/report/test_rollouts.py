@@ -12,12 +12,12 @@ import pytest
 from feitian_sim.experiments.results.rollout_history import reached, rollouts_of
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.build import build_report
-from feitian_sim.report.figure_builder import Drawing, Omitted
-from feitian_sim.report.figures import FIGURES
-from feitian_sim.report.gallery import Gallery
-from feitian_sim.report.renderers.html import format_page
-from feitian_sim.report.run_data import RunData
-from feitian_sim.report.style import COLUMN_IN
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
+from feitian_sim.report.figures.drawing.gallery import Gallery
+from feitian_sim.report.figures.drawing.style import COLUMN_IN
+from feitian_sim.report.figures.run import FIGURES
+from feitian_sim.report.formats.html import format_page
 
 ROLE = "pangu.chunkserver"
 MACHINES = ("r0/m0", "r0/m1", "r1/m0", "r1/m1")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.axis_units import amount, latency, rate, round_window_s, run_time, scale_of
-from feitian_sim.report.series import counts, edges, held, over_runs, peaks, thinned, window_percentiles
+from feitian_sim.report.data.series import counts, edges, held, over_runs, peaks, thinned, window_percentiles
+from feitian_sim.report.figures.drawing.units import amount, latency, rate, round_window_s, run_time, scale_of
 
 
 def test_the_last_window_ends_with_the_run() -> None:

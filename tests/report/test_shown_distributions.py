@@ -12,7 +12,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.kernel.measures.metric import Durations
-from feitian_sim.report import shown_distributions
+from feitian_sim.report.figures.run import shown_distributions
 
 ONE_ELECTION = """
 name: election

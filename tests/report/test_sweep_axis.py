@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.report.variants import SweepAxis, name_keys
+from feitian_sim.report.data.variants import SweepAxis, name_keys
 
 
 @pytest.mark.parametrize(("values", "unit"), [(("10s", "1m"), "s"), (("30s", "1m", "5m"), "min")])

@@ -10,7 +10,7 @@ from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisat
 from feitian_sim.experiments.runs import utilisation
 from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.report.model import Priority
-from feitian_sim.report.utilisation import _append_settings, describe_shared_limit, describe_utilisation
+from feitian_sim.report.sections.utilisation import _append_settings, describe_shared_limit, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys, measure

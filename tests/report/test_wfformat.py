@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.wfformat import export_job, write_job
+from feitian_sim.report.formats.wfformat import export_job, write_job
 from feitian_sim.workloads.traces import Selection, read_jobs
 from tests.support.report.synthetic_jobs import BIG, WIDE, write_job_results
 

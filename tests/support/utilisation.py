@@ -9,7 +9,7 @@ from feitian_sim.experiments.results.usage import Activity
 from feitian_sim.experiments.results.utilisation import RunUtilisation, write_utilisation
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.report.model import Table, Text
-from feitian_sim.report.utilisation import describe_utilisation
+from feitian_sim.report.sections.utilisation import describe_utilisation
 from feitian_sim.scenario.platform.wiring import RunResult
 
 

@@ -21,8 +21,8 @@ from pathlib import Path
 
 from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, Validated, left_out_rows
+from feitian_sim.report.figures.drawing.style import image
 from feitian_sim.report.render import report
-from feitian_sim.report.style import image
 from feitian_sim.scenario import load
 from tests.tools import (
     evidence,

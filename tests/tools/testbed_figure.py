@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
-from feitian_sim.report.style import PAGE_IN, paper_style
+from feitian_sim.report.figures.drawing.style import PAGE_IN, paper_style
 from feitian_sim.scenario.recordings import read_recording, read_samples
 from tests.tools.evidence import VALIDATIONS, Observation
 from tests.tools.testbed.results import BLIND_PREDICTIONS, MEASURED_COLOR, PREDICTED_COLOR

@@ -6,7 +6,7 @@ import numpy as np
 from matplotlib.figure import Figure
 
 from feitian_sim.experiments.validation.agreement import BANDS
-from feitian_sim.report.style import CYCLE, MARK_GREY, MARKERS, PAGE_IN, paper_style
+from feitian_sim.report.figures.drawing.style import CYCLE, MARK_GREY, MARKERS, PAGE_IN, paper_style
 
 
 def draw(predictions: list[tuple[str, float, float | None]]) -> Figure:

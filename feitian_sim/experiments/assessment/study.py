@@ -72,7 +72,7 @@ class Assess(StudyKind):
     """Assesses each variant under the assumptions of today's design."""
 
     name: ClassVar[str] = "assess"
-    report: ClassVar[str] = "feitian_sim.report.kinds.assessment:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.assessment:build_report"
     document_file: ClassVar[str] = "assessment.json"
     other_files: ClassVar[tuple[str, ...]] = (CSV_FILE,)
     injects_incidents: ClassVar[bool] = True

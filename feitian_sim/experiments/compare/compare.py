@@ -50,7 +50,7 @@ class Compare(Sweep):
     """Runs every point, and compares each with the baseline."""
 
     name: ClassVar[str] = "compare"
-    report: ClassVar[str] = "feitian_sim.report.kinds.compare:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.compare:build_report"
     document_file: ClassVar[str] = "comparison.json"
     other_files: ClassVar[tuple[str, ...]] = (*Sweep.other_files, "comparison.csv", OVERVIEW_FILE)
     #: Fewer runs say little about how much runs vary.

@@ -50,7 +50,7 @@ class Durability(StudyKind):
     """Assesses each variant, or the scenario alone if there are no axes."""
 
     name: ClassVar[str] = "durability"
-    report: ClassVar[str] = "feitian_sim.report.kinds.durability:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.durability:build_report"
     injects_incidents: ClassVar[bool] = True
     document_file: ClassVar[str] = "durability.json"
     #: The fewest runs that give traffic and repair times a useful interval.

@@ -51,7 +51,7 @@ class Sensitivity(StudyKind):
     """
 
     name: ClassVar[str] = "sensitivity"
-    report: ClassVar[str] = "feitian_sim.report.kinds.sensitivity:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.sensitivity:build_report"
     document_file: ClassVar[str] = "sensitivity.json"
     other_files: ClassVar[tuple[str, ...]] = ()
     default_runs: ClassVar[int] = 3

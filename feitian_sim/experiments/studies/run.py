@@ -43,7 +43,7 @@ class Run(StudyKind):
     """Simulates the scenario's runs and, with ``baseline: true``, one more without faults."""
 
     name: ClassVar[str] = "run"
-    report: ClassVar[str] = "feitian_sim.report.kinds.run:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.run:build_report"
     other_files: ClassVar[tuple[str, ...]] = (*StudyKind.other_files, TIMELINE_FILE)
 
     #: What is stored of the events of each run, for ``feitian diff``.

@@ -74,7 +74,7 @@ class Sweep(StudyKind):
     """Runs every point."""
 
     name: ClassVar[str] = "sweep"
-    report: ClassVar[str] = "feitian_sim.report.kinds.sweep:build_report"
+    report: ClassVar[str] = "feitian_sim.report.commands.sweep:build_report"
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""

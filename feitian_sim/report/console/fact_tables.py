@@ -15,8 +15,8 @@ import numpy as np
 
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.console.packing import Packed, Packer
-from feitian_sim.report.machine_views import Ints
-from feitian_sim.report.stored_run import StoredRun, failed, is_routine
+from feitian_sim.report.data.machine_views import Ints
+from feitian_sim.report.data.stored_run import StoredRun, failed, is_routine
 
 #: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(

@@ -12,8 +12,8 @@ from feitian_sim.experiments.results.rollout_history import BatchHistory, Rollou
 from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, offered_answers
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.page import document
-from feitian_sim.report.machine_views import Category, View, listed_changes
-from feitian_sim.report.stored_run import StoredRun
+from feitian_sim.report.data.machine_views import Category, View, listed_changes
+from feitian_sim.report.data.stored_run import StoredRun
 
 _STEP_CATEGORIES = (
     Category("waits", "neutral"),

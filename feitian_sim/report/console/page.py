@@ -21,10 +21,10 @@ from feitian_sim.kernel.measures.request_bins import binned_kinds
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
-from feitian_sim.report.curves import Curves, curves_of
-from feitian_sim.report.machine_views import STATES, View, views_of
-from feitian_sim.report.run_data import RunData, read_timeline
-from feitian_sim.report.stored_run import NotRecorded, StoredRun
+from feitian_sim.report.data.curves import Curves, curves_of
+from feitian_sim.report.data.machine_views import STATES, View, views_of
+from feitian_sim.report.data.run_data import RunData, read_timeline
+from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 MAX_FACTS = 1_500_000

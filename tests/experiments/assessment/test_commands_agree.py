@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.pangu.survey.measures import usd_per_year
-from feitian_sim.report.design_rows import list_rows
+from feitian_sim.report.sections.design_rows import list_rows
 from feitian_sim.scenario import load
 
 SURVIVAL = {"design.tolerated_machines_count", "design.tolerated_available_machines_count"}

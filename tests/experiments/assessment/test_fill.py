@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.experiments.losses.figures import YEAR_S, loss_figures
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
-from feitian_sim.report.kinds.durability import format_cells
+from feitian_sim.report.commands.durability import format_cells
 from feitian_sim.scenario import load
 from tests.support.layouts import find_room
 from tests.support.paths import TEST_DATA

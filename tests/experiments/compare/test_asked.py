@@ -19,9 +19,9 @@ from feitian_sim.experiments.results.summary import Verdict, units_of
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.report.kinds import sweep
-from feitian_sim.report.kinds.compare import describe_comparison
-from feitian_sim.report.renderers.terminal import format_screen
+from feitian_sim.report.commands import sweep
+from feitian_sim.report.commands.compare import describe_comparison
+from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.scenario.metrics import declared
 
 TIME = "pangu.time_at_risk_s"

@@ -22,10 +22,10 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import evaluated, units_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Metric
-from feitian_sim.report.comparison import Compared
-from feitian_sim.report.kinds.compare import describe_comparison
+from feitian_sim.report.commands.compare import describe_comparison
+from feitian_sim.report.figures.study.comparison import Compared
+from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.report.model import Table
-from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import MetricTable
 from tests.support.paths import TEST_DATA

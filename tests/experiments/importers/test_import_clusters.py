@@ -24,7 +24,7 @@ Import = Callable[..., Any]
 @pytest.fixture(autouse=True)
 def skip_assessment(monkeypatch: pytest.MonkeyPatch) -> None:
     """These tests are of the scenario. ``tests/experiments/assessment`` has those of today's risks."""
-    monkeypatch.setattr("feitian_sim.report.today.format_today", lambda *_: "")
+    monkeypatch.setattr("feitian_sim.report.commands.today.format_today", lambda *_: "")
 
 
 @pytest.fixture

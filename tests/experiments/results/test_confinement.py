@@ -31,8 +31,8 @@ ALLOWED = {
     ("cli/untrusted_input.py", "open(os.devnull, 'wb')"): "the null device",
     ("experiments/results/event_files.py", "pq.write_table(table, file,"): "into a file from binary_file",
     ("experiments/runs/run_folder.py", "facts.write_parquet(confined("): "into a folder that was just created",
-    ("report/figure_builder.py", "Figure.savefig(self.host or self,"): "an override of the method",
-    ("report/style.py", "figure.savefig(stream,"): "into memory",
+    ("report/figures/drawing/builder.py", "Figure.savefig(self.host or self,"): "an override of the method",
+    ("report/figures/drawing/style.py", "figure.savefig(stream,"): "into memory",
 }
 
 

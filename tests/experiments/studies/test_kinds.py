@@ -31,10 +31,10 @@ from feitian_sim.experiments.studies.request import read_plan
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, dump_diagnostics
 from feitian_sim.report.build import attach_diagnostics, build_report
+from feitian_sim.report.formats.html import format_page
+from feitian_sim.report.formats.notebook import format_cell
+from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.report.model import Priority
-from feitian_sim.report.renderers.html import format_page
-from feitian_sim.report.renderers.notebook import format_cell
-from feitian_sim.report.renderers.terminal import format_screen
 
 QUEUE = """\
 name: queue

@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.fuxi.batched import cell
 from feitian_sim.fuxi.batched import lint as batched_lint
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.figures.jobs import all_attempts_of
+from feitian_sim.report.figures.run.jobs import all_attempts_of
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.fuxi.batch_scheduler import draw_jobs, format_swf

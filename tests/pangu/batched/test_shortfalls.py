@@ -22,8 +22,8 @@ from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REPAIR_METRICS, REQUEST_BUDGET
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
 from feitian_sim.pangu.loads.batched.sample_size import measure_sample_size
-from feitian_sim.report.gallery import gallery
-from feitian_sim.report.run_data import RunData
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.figures.drawing.gallery import gallery
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform import refinement
 from feitian_sim.scenario.platform.batched import BatchedRuns

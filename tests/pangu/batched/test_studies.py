@@ -19,7 +19,7 @@ from feitian_sim.experiments.runs.executors import InProcessEngine, next_task
 from feitian_sim.experiments.studies.study import study_of
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 from feitian_sim.pangu.survey.domain_losses import domain_losses
-from feitian_sim.report.kinds.compare import describe_comparison
+from feitian_sim.report.commands.compare import describe_comparison
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform import layouts as placing

@@ -21,7 +21,7 @@ from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.console.page import document, html
-from feitian_sim.report.stored_run import StoredRun
+from feitian_sim.report.data.stored_run import StoredRun
 from tests.support.report.browser import show, tab
 from tests.support.report.day_cut import CUT, SCENARIO
 

@@ -14,8 +14,8 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel.measures.tables import read_columns, write_columns
 from feitian_sim.report.console import page
 from feitian_sim.report.console.fact_tables import rows_between, thinned
-from feitian_sim.report.curves import curves_of
-from feitian_sim.report.stored_run import StoredRun
+from feitian_sim.report.data.curves import curves_of
+from feitian_sim.report.data.stored_run import StoredRun
 
 FACTS = "runs/base/run=0000/facts"
 

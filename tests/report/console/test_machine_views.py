@@ -8,9 +8,9 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.report.curves import curves_of
-from feitian_sim.report.machine_views import SAMPLE_OPTION, STATES, Changes, changes_of, states, views_of
-from feitian_sim.report.stored_run import StoredRun
+from feitian_sim.report.data.curves import curves_of
+from feitian_sim.report.data.machine_views import SAMPLE_OPTION, STATES, Changes, changes_of, states, views_of
+from feitian_sim.report.data.stored_run import StoredRun
 
 
 def history(run: StoredRun, changes: Changes, machine: str) -> list[tuple[float, int]]:

@@ -23,7 +23,7 @@ import pandas as pd
 from feitian_sim.experiments.answer.withheld import COPY_TIMES
 from feitian_sim.kernel.measures.metric import Floats, Tables
 from feitian_sim.kernel.measures.shortfall import find_shortfall
-from feitian_sim.report.series import Series
+from feitian_sim.report.data.series import Series
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.services.oss import errors as oss_errors

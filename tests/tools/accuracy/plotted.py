@@ -15,16 +15,16 @@ from unittest.mock import patch
 from feitian_sim.experiments.answer import answer
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.report import overlays
-from feitian_sim.report.axis_units import Scale
-from feitian_sim.report.curves import Curves, curves_of
-from feitian_sim.report.figure_builder import base_unit
-from feitian_sim.report.figures import FIGURES, repair
-from feitian_sim.report.run_curves import reduce_run
-from feitian_sim.report.series import Series
-from feitian_sim.report.stored_run import StoredRun
-from feitian_sim.report.study_figures import OVERLAYS
-from feitian_sim.report.variants import Variants
+from feitian_sim.report.data.curves import Curves, curves_of
+from feitian_sim.report.data.run_curves import reduce_run
+from feitian_sim.report.data.series import Series
+from feitian_sim.report.data.stored_run import StoredRun
+from feitian_sim.report.data.variants import Variants
+from feitian_sim.report.figures.drawing.builder import base_unit
+from feitian_sim.report.figures.drawing.units import Scale
+from feitian_sim.report.figures.run import FIGURES, repair
+from feitian_sim.report.figures.study import overlays
+from feitian_sim.report.figures.study.catalogue import OVERLAYS
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 

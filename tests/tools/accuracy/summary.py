@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.run_loads import Cells, format_segments, format_totals
+from feitian_sim.report.sections.workloads import Cells, format_segments, format_totals
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.plotted import collect_answer

@@ -5,8 +5,9 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from feitian_sim.report import overlays, run_curves
-from feitian_sim.report.figures import traffic
+from feitian_sim.report.data import run_curves
+from feitian_sim.report.figures.run import traffic
+from feitian_sim.report.figures.study import overlays
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
 from tests.support.paths import REPOSITORY

@@ -21,7 +21,7 @@ import numpy as np
 import feitian_sim
 from feitian_sim.kernel.measures.tables import read_columns, write_columns
 from feitian_sim.report.console.page import write_page
-from feitian_sim.report.stored_run import StoredRun
+from feitian_sim.report.data.stored_run import StoredRun
 from tests.support.report.browser import chromium, chromium_path, show, tab
 from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s
 

@@ -22,7 +22,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.style import image
+from feitian_sim.report.figures.drawing.style import image
 from tests.tools.digests import SCENARIOS
 from tests.tools.testbed import disks, pairs, results
 from tests.tools.testbed.experiment import GROUP_MAP, Experiment

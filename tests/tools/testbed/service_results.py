@@ -8,7 +8,7 @@ from pathlib import Path
 
 from matplotlib.figure import Figure
 
-from feitian_sim.report.style import paper_style
+from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.recordings import read_samples

@@ -17,7 +17,7 @@ from matplotlib.figure import Figure
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Floats, Tables, rows
 from feitian_sim.kernel.measures.request_bins import weights, with_bins
-from feitian_sim.report.style import paper_style
+from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.recordings import COPY_FACTS, UNITS, WARMUP_S, Timeline, build_timeline, read_recording

@@ -1,0 +1,73 @@
+"""The report of ``feitian assess``: lost data first, then the user's choice, then the table of designs."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from feitian_sim.experiments.assessment.table import DesignTable, read_table
+from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.report.build import check_finished
+from feitian_sim.report.data.run_data import read_document
+from feitian_sim.report.layout_table import tabulate_layouts
+from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.sections.design_rows import list_rows
+from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
+
+if TYPE_CHECKING:
+    from feitian_sim.report.figures.drawing.gallery import Gallery
+    from feitian_sim.report.plots import Plotter
+
+_DOCUMENT_FILE = "assessment.json"
+
+
+def build_report(folder: Path) -> Report:
+    """Return the report of an assessment. Raises EnvironmentFailure if it is unfinished or damaged."""
+    return describe_assessment(_read_table(folder))
+
+
+def describe_assessment(table: DesignTable) -> Report:
+    """Return the report of a table. It recommends a design only if requirements or an objective have chosen one."""
+    return Report(
+        title=f"{table.scenario}: {'comparison of designs' if len(table.columns) > 1 else 'assessment'}",
+        question=table.question,
+        sections=[
+            Text(sentences=[*describe_dangers(table), *table.answer], priority=Priority.ANSWER),
+            *sorted([_tabulate_definitions(table), *describe_designs(table)], key=lambda section: section.priority),
+            *tabulate_layouts(table),
+        ],
+        draw=partial(_draw_figures, table),
+    )
+
+
+def create_plotter(folder: Path) -> Plotter:
+    """Return what draws the figures of a results folder by name."""
+    from feitian_sim.report.figures.study.designs import DesignPlots
+
+    return DesignPlots(_read_table(folder))
+
+
+def _read_table(folder: Path) -> DesignTable:
+    check_finished(folder, _DOCUMENT_FILE)
+    try:
+        return read_table(read_document(folder / _DOCUMENT_FILE))
+    except ValueError as error:
+        raise EnvironmentFailure(f"{folder / _DOCUMENT_FILE} is damaged or of another version: {error}") from None
+
+
+def _draw_figures(table: DesignTable, width_in: float | None) -> Gallery:
+    from feitian_sim.report.figures.study.designs import draw_designs
+
+    return draw_designs(table, width_in)
+
+
+def _tabulate_definitions(table: DesignTable) -> Table:
+    definitions = {row.name: row for row in table.rows}
+    shown = [definitions[name] for row in list_rows(table) for name in row.metrics]
+    return Table(
+        title="What the rows mean, and their names for expect: and --objective",
+        columns=("row", "definition"),
+        rows=[Row((f"{row.label}: {row.name}", row.definition.replace("`", ""))) for row in shown],
+        priority=Priority.DETAIL,
+    )

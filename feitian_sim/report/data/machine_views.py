@@ -1,0 +1,266 @@
+"""Machine views: per-machine quantities over time, used to colour the console's rack diagram.
+
+A view is a list of changes, so its size grows with the number of changes, not with machines times samples.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from math import inf
+from typing import NamedTuple
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.kernel.measures.tables import Column
+from feitian_sim.report.data.series import Floats, natural_order
+from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
+
+Ints = npt.NDArray[np.int64]
+#: The setting that samples single machines.
+SAMPLE_OPTION = """--set 'cluster.sample_machines=["*"]'"""
+#: The value of a machine for which a view has no data.
+UNKNOWN = -1
+#: Shares are stored as integers in hundredths of a percent.
+_WHOLE = 10_000
+
+
+class Category(NamedTuple):
+    """A discrete value of a view: its label, its colour name in the style sheet, and a symbol."""
+
+    label: str
+    tone: str
+    sign: str = ""
+
+
+#: Of several states that hold at once, a machine shows the last.
+STATES = (
+    Category("up", "neutral"),
+    Category("under a fault", "yellow", "!"),
+    Category("disk failed", "sky", "◆"),
+    Category("cut off", "purple", "≠"),
+    Category("down", "red", "✕"),
+    Category("out of service", "empty", "–"),
+)
+_UNDER_FAULT, _DISK_FAILED, _CUT_OFF, _DOWN, _OFF = range(1, len(STATES))
+#: Faults whose effect is reported by the hardware's own facts.
+_REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "zone-loss", "disk-fail", "switch-loss")
+_VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
+
+
+class Changes(NamedTuple):
+    """Value changes as parallel arrays: machine index ``places[i]`` has ``values[i]`` from ``times_s[i]`` on.
+
+    Entries are sorted by machine index, then by time.
+    """
+
+    places: Ints
+    times_s: Floats
+    values: Ints
+
+
+@dataclass(frozen=True, slots=True)
+class View:
+    """A per-machine quantity over time, with a list of changes for each option that the user can choose.
+
+    ``choices`` is empty if the run did not record the required facts.
+    """
+
+    id: str
+    title: str
+    about: str
+    choices: Mapping[str, Changes] = field(default_factory=dict)
+    #: The meaning of the values. Without categories they are numbers.
+    categories: Sequence[Category] = ()
+    #: ``%`` for hundredths of a percent, else what is counted.
+    unit: str = ""
+    #: Which data the run is missing for this view, and how to record it.
+    note: str = ""
+
+
+def changes_of(places: npt.ArrayLike, times_s: npt.ArrayLike, values: npt.ArrayLike) -> Changes:
+    """Sort values by machine and time, and keep only the changes. At equal times the last value wins."""
+    at, when_s, what = np.asarray(places, np.int64), np.asarray(times_s, np.float64), np.asarray(values, np.int64)
+    order = np.lexsort((when_s, at))
+    order = order[(np.diff(at[order], append=-1) != 0) | (np.diff(when_s[order], append=inf) != 0)]
+    order = order[(np.diff(at[order], prepend=-1) != 0) | (np.diff(what[order], prepend=0) != 0)]
+    return Changes(at[order], when_s[order], what[order])
+
+
+def listed_changes(rows: Iterable[tuple[int, float, int]]) -> Changes:
+    """Like :func:`changes_of`, but takes rows of machine index, time and value."""
+    return changes_of(*np.array(list(rows), dtype=np.float64).reshape(-1, 3).T)
+
+
+def views_of(run: StoredRun) -> list[View]:
+    """All views of a run."""
+    found = []
+    for name, title, about, build in _VIEWS:
+        try:
+            found.append(build(run, View(name, title, about)))
+        except NotRecorded as error:
+            found.append(View(name, title, about, note=str(error)))
+    return found
+
+
+def states(run: StoredRun) -> Changes:
+    """The state of each machine, as an index into :data:`STATES`."""
+    # By machine and state: the names of the causes of that state, such as failed disks.
+    reasons: dict[int, dict[int, set[str]]] = {}
+    rows = [(place, 0.0, 0) for place in run.machines.values()]
+    for time_s, name, state, reason, starts in sorted(_state_events(run), key=lambda event: event[0]):
+        for place in run.places_named(name):
+            held = reasons.setdefault(place, {})
+            (set.add if starts else set.discard)(held.setdefault(state, set()), reason)
+            rows.append((place, time_s, max((held_state for held_state, reason in held.items() if reason), default=0)))
+    return listed_changes(rows)
+
+
+def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]:
+    for state, column, started, ended in (
+        (_DOWN, "machine", "hardware.machine_crashed", "hardware.machine_restarted"),
+        (_OFF, "machine", "hardware.machine_switched_off", "hardware.machine_switched_on"),
+        (_DISK_FAILED, "disk", "hardware.disk_failed", "hardware.disk_replaced"),
+        (_CUT_OFF, "switch", "hardware.switch_lost", "hardware.switch_restored"),
+    ):
+        # The starts and ends for one component alternate, even at equal times.
+        turns: list[tuple[float, int, bool, str]] = []
+        for kind in (started, ended):
+            seen: Counter[str] = Counter()
+            for time_s, name in run.rows(kind, "time_s", column):
+                seen[name] += 1
+                turns.append((time_s, seen[name], kind == ended, name))
+        yield from ((time_s, name, state, name, not ends) for time_s, _, ends, name in sorted(turns))
+    for number, window in enumerate(fault_windows(run.tables, run.duration_s)):
+        if window.kind not in _REPORTED_BY_HARDWARE and window.end_s > window.start_s:
+            yield window.start_s, window.target, _UNDER_FAULT, str(number), True
+            if window.end_s < run.duration_s:
+                yield window.end_s, window.target, _UNDER_FAULT, str(number), False
+
+
+def _state(run: StoredRun, view: View) -> View:
+    return replace(view, choices={"": states(run)}, categories=STATES)
+
+
+def _places(run: StoredRun, names: Column) -> Ints:
+    return np.fromiter(map(run.machines.__getitem__, names.tolist()), np.int64, len(names))
+
+
+def _shares(parts: Column, wholes: Column) -> Ints:
+    return np.where(wholes > 0, np.rint(_WHOLE * parts / np.maximum(wholes, 1)), UNKNOWN).astype(np.int64)
+
+
+def _sampled(run: StoredRun, used: str, installed: str) -> Changes:
+    """Return each machine's sampled ``used`` column as a share of its ``installed`` capacity."""
+    if "hardware.machine_use" not in run.facts:
+        raise NotRecorded(f"This run has no samples of single machines. Run it again with {SAMPLE_OPTION}")
+    names, amounts = run.columns("hardware.machine_installed", "machine", installed)
+    wholes = np.zeros(len(run.machines))
+    wholes[_places(run, names)] = amounts
+    times_s, names, parts = run.columns("hardware.machine_use", "time_s", "machine", used)
+    places = _places(run, names)
+    return changes_of(places, times_s, _shares(parts, wholes[places]))
+
+
+def _disk(run: StoredRun, view: View) -> View:
+    if "hardware.machine_use" in run.facts:
+        return replace(view, choices={"": _sampled(run, "disk_bytes", "disk_bytes")}, unit="%")
+    times_s, names, used, capacity = run.columns("hardware.disk_use", "time_s", "machine", "used_bytes", "capacity_bytes")
+    note = f"Known only at the start and at the end. For the time between, run it again with {SAMPLE_OPTION}"
+    changes = changes_of(_places(run, names), times_s, _shares(used, capacity))
+    return replace(view, choices={"": changes}, unit="%", note=note)
+
+
+def _cpu(run: StoredRun, view: View) -> View:
+    return replace(view, choices={"": _sampled(run, "cores", "cores")}, unit="%")
+
+
+def _missing(run: StoredRun, view: View) -> View:
+    if "pangu.redundancy" not in run.facts:
+        raise NotRecorded("This scenario has no file system: it has no section pangu.")
+    if "pangu.short_chunks" not in run.facts:
+        if "hardware.machine_use" in run.facts:
+            raise NotRecorded("The chunks on single machines are sampled only with pangu.model: explicit.")
+        raise NotRecorded(f"This run has no samples of the chunks on single machines. Run it again with {SAMPLE_OPTION}")
+    times_s, names, chunks = run.columns("pangu.short_chunks", "time_s", "server", "chunks")
+    return replace(view, choices={"": changes_of(_places(run, names), times_s, chunks)}, unit="chunks")
+
+
+def _version(run: StoredRun, view: View) -> View:
+    first = dict(run.rows("dayu.role_listed", "role", "version"))
+    if not first:
+        raise NotRecorded("This scenario has no versions: it has no section dayu.")
+    if not run.roles:
+        raise NotRecorded("This result is older, and does not say where each role runs: run the scenario again.")
+    installed = list(run.rows("dayu.installed", "time_s", "machine", "role", "version", "error"))
+    old = [version for version in dict.fromkeys(first.values()) if version]
+    new = sorted({row[3] for row in installed}.difference(old), key=natural_order)
+    categories = [Category(version, "neutral") for version in old]
+    categories += [Category(version, *_VERSION_TONES[place % len(_VERSION_TONES)]) for place, version in enumerate(new)]
+    codes = {category.label: code for code, category in enumerate(categories)}
+    mixed, broken, codes[""] = range(len(categories), len(categories) + 3)
+    categories += [
+        Category("mixed", "yellow", "◐"),
+        Category("did not start", "red", "!"),
+        Category("bare", "empty", "–"),
+    ]
+
+    def changes(roles: Sequence[str]) -> Changes:
+        running: dict[str, dict[str, int]] = {name: {} for name in run.servers}
+        rows = []
+        at_start = [(0.0, name, role, first[role], "") for role in roles for name in run.roles.get(role, ())]
+        for time_s, machine, role, version, error in (*at_start, *installed):
+            if role in roles and machine in running:
+                running[machine][role] = broken if error else codes[version]
+                there = set(running[machine].values())
+                code = broken if broken in there else mixed if len(there) > 1 else there.pop()
+                rows.append((run.machines[machine], time_s, code))
+        return listed_changes(rows)
+
+    touched = {row[2] for row in installed}
+    modules = {module: [role for role in first if role.startswith(f"{module}.")] for module in _modules(first)}
+    choices = {"changed roles": changes([role for role in first if role in touched])} if touched else {}
+    choices |= {module: changes(roles) for module, roles in modules.items()}
+    return replace(view, choices=choices, categories=categories)
+
+
+def _modules(roles: Iterable[str]) -> list[str]:
+    return list(dict.fromkeys(role.partition(".")[0] for role in roles))
+
+
+def _alarms(run: StoredRun, view: View) -> View:
+    if "shennong.watched" not in run.facts:
+        raise NotRecorded("Nothing watches this run: add rules under shennong.rules to the scenario.")
+    fired = [(*row, 1) for row in run.rows("shennong.alarm_fired", "time_s", "subject")]
+    over = [(*row, -1) for row in run.rows("shennong.alarm_resolved", "time_s", "subject")]
+    firing = [0] * len(run.machines)
+    rows = [(place, 0.0, 0) for place in range(len(run.servers))]
+    for time_s, subject, step in sorted([*fired, *over]):
+        for place in run.places_named(subject):
+            firing[place] += step
+            rows.append((place, time_s, min(max(firing[place], 0), 2)))
+    categories = (Category("no alarm", "neutral"), Category("1 alarm", "yellow", "!"), Category("2 or more", "red", "‼"))
+    return replace(view, choices={"": listed_changes(rows)}, categories=categories)
+
+
+_VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
+    ("state", "State", "The true state of each machine, whatever the masters know.", _state),
+    ("disk", "Disk use", "Bytes on the disks of each machine, as a share of their capacity.", _disk),
+    (
+        "processor",
+        "CPU",
+        "Cores that are busy or held by workers at the last sample, as a share of all.",
+        _cpu,
+    ),
+    (
+        "missing",
+        "Missing replicas",
+        "Chunks on each machine that are missing a replica, or a piece of their stripe.",
+        _missing,
+    ),
+    ("version", "Version", "The version that the processes of each machine run.", _version),
+    ("alarms", "Alarms", "Alarms of Shennong about each machine, one of its parts, or its rack.", _alarms),
+)

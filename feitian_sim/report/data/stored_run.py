@@ -1,0 +1,172 @@
+"""Stored run: one finished run of a results folder with all its tables, for the console and for exports."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from feitian_sim.experiments.replay.why import chosen
+from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.tables import Column, read_columns
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.data.series import natural_order
+
+_AGAIN = "run the scenario again"
+#: Separators between the names in the target of a fault or in the subject of an alarm.
+_BETWEEN_NAMES = re.compile(r"[^\w/.-]+")
+#: Kinds that report no event: samples, totals, inventories, and per-request facts.
+_ROUTINE = re.compile(
+    r"hardware\.(disk_use|machine_use|\w+_installed|role_placed|traffic|transferred|\w*energy|request|flow)"
+    r"|pangu\.(redundancy|repair_queue|shortage|balance|health|short_chunks|exposure|space)"
+    r"|kuafu\.(connections|method|answered)|(ots|rds)\.cache_use|oss\.progress"
+    r"|pangu\.(operation_bin|progress|request_window)"
+    r"|fuxi\.(usage|queue|quota|decisions|units_wanted|job_decisions|job_sent|master_placed|task_phases|instance_ended)"
+    r"|shennong\.(cost|metric_sampled)|\w+\.(sampled|operation)|odps\.projects|ots\.partition_use|oss\.space"
+    r"|rds\.(lag|commit_answered)|nuwa\.(watch_fired|lock_acquired|resource_touched)|zhongkui\.(issued|key_updates_received)"
+)
+
+
+class NotRecorded(Exception):
+    """The run did not record the facts for a view. The message says why, and how to record them."""
+
+
+class StoredRun:
+    """One finished run of a results folder. ``number`` is the run's index, counted over all variants.
+
+    Raises EnvironmentFailure if the folder holds no results, is incomplete or has another format. Raises ScenarioError if
+    there is no run with that number.
+    """
+
+    def __init__(self, directory: str | Path, number: int = 0) -> None:
+        self.results = Results(directory)
+        self.number = number
+        self.made = chosen(self.results, number)
+        self._check_files()
+        try:
+            about = json.loads((self.made.folder / "summary.json").read_text(encoding="utf-8"))
+            self.duration_s, self.warmup_s = float(about["duration_s"]), float(about["warmup_s"])
+        except (OSError, ValueError, KeyError) as error:
+            raise EnvironmentFailure(f"{self.made.folder / 'summary.json'} cannot be read ({error}): {_AGAIN}") from None
+        #: The facts of each kind, by column.
+        self.facts = {path.stem: _read(path) for path in sorted(self.made.folder.glob("facts/*.parquet"))}
+        self.tables = Tables(lambda kind: self.facts.get(kind, {}), duration_s=self.duration_s, warmup_s=self.warmup_s)
+
+    def _check_files(self) -> None:
+        """Check that all files exist, so that a missing table is not mistaken for an absence of events."""
+        directory = self.results.directory
+        inside = f"{self.made.folder.relative_to(directory).as_posix()}/"
+        listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
+        for name in (f"{inside}DONE", *listed):
+            if not confined(directory, name).is_file():
+                raise EnvironmentFailure(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
+
+    def check_span(self, from_s: float, to_s: float) -> None:
+        """Raise ScenarioError if the time span does not overlap the run."""
+        if from_s >= min(to_s, self.duration_s):
+            end = (
+                f"--to, {format_seconds(to_s)}"
+                if to_s <= self.duration_s
+                else f"the end of the run, {format_seconds(self.duration_s)}"
+            )
+            raise ScenarioError(f"--from is {format_seconds(from_s)}: it must be before {end}")
+
+    def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
+        """Return the named columns of a fact table, or empty columns if no fact of ``kind`` was recorded.
+
+        Raises NotRecorded if a column is missing from the table.
+        """
+        found = self.facts.get(kind)
+        if not found:
+            return tuple(np.zeros(0) for _ in names)
+        missing = [name for name in names if name not in found]
+        if missing:
+            raise NotRecorded(f"The table {kind} has no column {missing[0]}, so the result is older: {_AGAIN}.")
+        return tuple(found[name] for name in names)
+
+    def rows(self, kind: str, *names: str) -> Iterator[tuple[Any, ...]]:
+        """The same as :meth:`columns`, row by row."""
+        return zip(*(column.tolist() for column in self.columns(kind, *names)), strict=True)
+
+    @cached_property
+    def requests(self) -> list[RequestRows]:
+        """The ended requests of each workload."""
+        return FactLookup(self.made.folder).requests()
+
+    @cached_property
+    def roles(self) -> dict[str, list[str]]:
+        """The machines of each role."""
+        return {role: machines.split() for role, machines in self.rows("hardware.role_placed", "role", "machines")}
+
+    @cached_property
+    def servers(self) -> list[str]:
+        """The names of the servers in rack order, including servers that join during the run."""
+        kinds = ("hardware.disk_use", "hardware.machine_switched_off")
+        names = sorted({name for kind in kinds for (name,) in self.rows(kind, "machine")}, key=natural_order)
+        zone_of = {rack: index for index, racks in enumerate(self.zones.values()) for rack in racks}
+        return sorted(names, key=lambda name: zone_of.get(name.partition("/")[0], 0))
+
+    @cached_property
+    def zones(self) -> dict[str, list[str]]:
+        """The racks of each zone; empty without zones."""
+        return {zone: racks.split() for zone, racks in self.rows("hardware.zone_installed", "zone", "racks")}
+
+    @cached_property
+    def machines(self) -> dict[str, int]:
+        """The index of each machine: the servers, then the machines of clients."""
+        others = {name for names in self.roles.values() for name in names}.difference(self.servers)
+        return {name: place for place, name in enumerate((*self.servers, *sorted(others, key=natural_order)))}
+
+    @cached_property
+    def racks(self) -> dict[str, list[int]]:
+        """The indices of the machines in each rack."""
+        found: dict[str, list[int]] = {}
+        for name, place in self.machines.items():
+            found.setdefault(name.partition("/")[0], []).append(place)
+        return found
+
+    def places_named(self, text: str) -> list[int]:
+        """Return the indices of the machines named in ``text``, directly or via a component, address, rack or zone."""
+        found: dict[int, None] = {}
+        for name in _BETWEEN_NAMES.split(text):
+            rack, _, rest = name.removeprefix("//").partition("/")
+            place = self.machines.get(f"{rack}/{rest.partition('/')[0]}")
+            around = [index for inner in self.zones.get(rack, (rack,)) for index in self.racks.get(inner, ())]
+            found.update(dict.fromkeys(around if place is None else (place,)))
+        return list(found)
+
+
+def is_routine(run: StoredRun, kind: str) -> bool:
+    """Whether facts of ``kind`` are routine records, such as samples or requests, instead of events."""
+    return bool(_ROUTINE.fullmatch(kind)) or any(requests.kind == kind for requests in run.requests)
+
+
+def failed(columns: Mapping[str, Column]) -> Column:
+    """Whether each fact of a table reports a failure, by its field ``ok`` or ``error``."""
+    found = np.zeros(len(columns["time_s"]), dtype=np.bool_)
+    if "ok" in columns:
+        found |= ~columns["ok"].astype(np.bool_)
+    if "error" in columns:
+        found |= columns["error"] != ""
+    return found
+
+
+def _read(path: Path) -> dict[str, Column]:
+    import pyarrow as pa
+
+    try:
+        columns = read_columns(path)
+    except (OSError, pa.ArrowException) as error:
+        raise EnvironmentFailure(f"{path} is damaged ({str(error).rstrip('.')}): {_AGAIN}") from None
+    if "time_s" not in columns:
+        raise EnvironmentFailure(f"{path} is no table of facts, it has no column time_s: remove it")
+    return columns

@@ -1,0 +1,1 @@
+"""What all figures are built from: panels that record their data, the time axis, units and the style."""

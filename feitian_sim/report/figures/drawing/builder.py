@@ -1,0 +1,561 @@
+"""Builder of a figure, which records every number that it draws.
+
+A figure gets panels from its :class:`FigureBuilder` and draws series on them. The builder also stores each series as
+table rows, so the CSV file beside a figure has exactly the figure's data. Legends are drawn here, so that they are
+the same in every figure.
+"""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import dataclass
+from pathlib import Path
+from textwrap import fill
+from typing import TYPE_CHECKING, Any, Literal
+
+import matplotlib
+import numpy as np
+from matplotlib.artist import Artist
+from matplotlib.axes import Axes
+from matplotlib.axis import Axis
+from matplotlib.figure import Figure
+from matplotlib.font_manager import FontProperties
+from matplotlib.lines import Line2D
+from matplotlib.text import Text
+from matplotlib.textpath import text_to_path
+from matplotlib.ticker import (
+    FixedLocator,
+    FuncFormatter,
+    LogFormatterSciNotation,
+    LogLocator,
+    MaxNLocator,
+    NullFormatter,
+    ScalarFormatter,
+)
+
+from feitian_sim.experiments.results.confinement import make_folder, write_file
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.metric import Column
+from feitian_sim.kernel.units import parse_numbers
+from feitian_sim.report.data.series import Series
+from feitian_sim.report.figures.drawing.style import (
+    BASELINE_GREY,
+    COLUMN_IN,
+    FORMATS,
+    MARK_GREY,
+    PAGE_IN,
+    SOLID,
+    SeriesStyle,
+    image,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, Scale
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+#: Height of one row of a legend.
+_LEGEND_ROW_IN = 0.135
+#: Width of a legend's handle with the space around it, by ``paper.mplstyle``.
+_HANDLE_POINTS = 29.0
+#: Longer labels of a legend are wrapped.
+_LEGEND_CHARACTERS = 48
+#: Width of the ticks and the label of a y axis.
+_LABELS_IN = 0.7
+#: Height of one row of marks above the top panel.
+MARK_ROW_POINTS = 4.5
+
+#: Ticks of a logarithmic axis as plain numbers: 0.01, 1, 1000.
+PLAIN = FuncFormatter(lambda value, _: f"{value:g}")
+
+#: The marker around a point on a Pareto front.
+RING: Mapping[str, Any] = {"marker": "o", "markersize": 9, "markerfacecolor": "none", "markeredgecolor": "#555555"}
+_TIME_UNITS = ("µs", "ms", "s", "min", "h", "d")
+
+CSV_HEADER = ("panel", "series", "x", "x_unit", "y", "y_unit", "low", "high")
+Row = tuple[str, str, float, str, float | None, str, float | None, float | None]
+
+
+@dataclass(frozen=True)
+class Omitted:
+    """Placeholder for a figure that has no data, with the reason."""
+
+    reason: str
+
+
+class _PowerFormatter(LogFormatterSciNotation):
+    """The default ticks of a logarithmic axis. They are the only text of a figure that is a formula."""
+
+    def format_ticks(self, values: list[float]) -> list[str]:
+        if isinstance(axis := self.axis, Axis):
+            get_ticks = axis.get_major_ticks if axis.get_major_formatter() is self else axis.get_minor_ticks
+            for tick in get_ticks(len(values)):
+                tick.label1.set_parse_math(True)
+                tick.label2.set_parse_math(True)
+        return super().format_ticks(values)
+
+
+def _keep_labels_literal(axes: Axes) -> None:
+    """Show all text as it is written, also in axes that the caller has created in another style."""
+    for text in axes.findobj(Text):
+        text.set_parse_math(False)
+    for axis in (axes.xaxis, axes.yaxis):
+        if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
+            axis.set_major_formatter(_PowerFormatter())
+        if isinstance(axis.get_minor_formatter(), LogFormatterSciNotation):
+            axis.set_minor_formatter(_PowerFormatter())
+
+
+def _count_visible_ticks(axis: Axis) -> int:
+    low, high = sorted(axis.get_view_interval())
+    return sum(low <= tick <= high for tick in axis.get_majorticklocs())
+
+
+class Drawing(Figure):
+    """A matplotlib Figure with a name, a title, a caption and the rows of its data."""
+
+    name = title = caption = ""
+    rows: tuple[Row, ...] = ()
+    #: The caller's figure, if the panels were drawn into its axes. It is saved and shown in place of this one.
+    host: Figure | None = None
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._images: dict[str, bytes] = {}
+
+    def __repr__(self) -> str:
+        return f"Drawing(name={self.name!r}, title={self.title!r})"
+
+    def savefig(self, *arguments: Any, **options: Any) -> None:
+        """Save the figure using the style in which it was drawn."""
+        with paper_style():
+            Figure.savefig(self.host or self, *arguments, **options)
+
+    def image(self, image_format: str) -> bytes:
+        """Render the figure as svg, pdf or png. The result is cached until the figure changes."""
+        if self.stale or self.host:
+            self._images.clear()
+        if image_format not in self._images:
+            self._images[image_format] = image(self, image_format)
+            # Saving marks the figure as changed although it is not.
+            self.stale = False
+        return self._images[image_format]
+
+    def csv(self) -> str:
+        """The figure's data, one row per point."""
+        text = io.StringIO()
+        writer = csv.writer(text, lineterminator="\n")
+        writer.writerow(CSV_HEADER)
+        writer.writerows(["" if cell is None or cell != cell else cell for cell in row] for row in self.rows)
+        return text.getvalue()
+
+    def data(self) -> pd.DataFrame:
+        """The figure's data, with the rows and columns of its CSV file: in seconds, bytes and ratios, NaN where empty."""
+        import pandas as pd
+
+        numbers = dict.fromkeys(("x", "y", "low", "high"), np.float64)
+        return pd.DataFrame(list(self.rows), columns=list(CSV_HEADER)).astype(numbers)
+
+    def save(self, folder: str | Path, formats: Sequence[str] = FORMATS) -> list[Path]:
+        """Write the picture in each format, and its data as CSV, into ``folder``; returns the paths."""
+        folder = make_folder(Path(folder))
+        paths = [write_file(folder, f"{self.name}.{image_format}", self.image(image_format)) for image_format in formats]
+        return [*paths, write_file(folder, f"{self.name}.csv", self.csv())]
+
+    def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
+        """Return a PNG for notebooks, displayed at 1.5 times the print width."""
+        return self.image("png"), {"width": round(150 * (self.host or self).get_size_inches()[0])}
+
+
+class Panel:
+    """One panel of a figure: a pair of axes."""
+
+    def __init__(
+        self, builder: FigureBuilder, axes: Axes, name: str, x_scale: Scale, y_scale: Scale, y_label: str
+    ) -> None:
+        self.builder, self.axes, self.name = builder, axes, name
+        self.x_scale, self.y_scale = x_scale, y_scale
+        self.entries: dict[str, Artist] = {}
+        self.curves: list[Line2D] = []
+        #: Minimum number of series for a legend: a single series is explained by the label of its axis.
+        self.min_named = 2
+        axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
+        axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
+
+    def line(
+        self,
+        label: str,
+        series: Series,
+        series_style: SeriesStyle,
+        *,
+        steps: bool = False,
+        front: int = 3,
+        spread: Literal["band", "x-band", "whiskers"] = "band",
+    ) -> Line2D:
+        """Draw a series, with a shaded band for its spread across runs, and record its data.
+
+        With ``spread`` as ``x-band``, the spread is that of ``series.x``. With ``whiskers``, each point has its own.
+        """
+        x, y = series.x / self.x_scale.factor, series.y / self.y_scale.factor
+        (line,) = self.axes.plot(
+            x,
+            y,
+            color=series_style.colour,
+            linestyle=series_style.dash,
+            linewidth=series_style.width,
+            marker=series_style.marker or None,
+            drawstyle="steps-post" if steps else "default",
+            zorder=front,
+            label=label,
+        )
+        self.entries.setdefault(label, line)
+        self.curves.append(line)
+        if series.low is not None and series.high is not None:
+            factor = (self.x_scale if spread == "x-band" else self.y_scale).factor
+            low, high = series.low / factor, series.high / factor
+            step: Literal["post"] | None = "post" if steps else None
+            shade: dict[str, Any] = {"color": series_style.colour, "alpha": self.builder.band_alpha, "linewidth": 0}
+            shade["zorder"] = front - 1
+            if spread == "whiskers":
+                self.axes.vlines(x, low, np.fmax(high, y), color=series_style.colour, linewidth=0.6, zorder=front - 1)
+            elif spread == "x-band":
+                self.axes.fill_betweenx(y, low, high, **shade)
+            else:
+                self.axes.fill_between(x, low, high, step=step, **shade)
+        self.builder.note(self, label, series)
+        if series.is_bound is not None and series.is_bound.any():
+            hollow: dict[str, Any] = {"marker": "o", "markersize": 2.8, "markerfacecolor": "white", "linestyle": "none"}
+            self.axes.plot(x[series.is_bound], y[series.is_bound], color=series_style.colour, mew=0.6, zorder=4, **hollow)
+            self.builder.mark_hollow("few answers, or failures: bound")
+            self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
+        return line
+
+    def mark_bounds(self, line: Line2D, is_bound: Column) -> None:
+        """Draw hollow markers on the points of a line that are lower bounds."""
+        if is_bound.any():
+            x, y = (np.asarray(column)[is_bound] for column in line.get_data())
+            marker = "o" if line.get_marker() == "None" else line.get_marker()
+            series_style: dict[str, Any] = {"marker": marker, "markersize": 4, "markerfacecolor": "white"}
+            self.axes.plot(x, y, color=line.get_color(), linestyle="none", zorder=4, **series_style)
+            self.builder.mark_hollow()
+
+    def set_logarithmic(self, which: Literal["x", "y"], low: float, high: float) -> None:
+        """Make an axis logarithmic from ``low`` to ``high``, in its unit, with plain numbers as ticks."""
+        self.axes.set(**{f"{which}scale": "log", f"{which}lim": (low, high)})
+        axis = self.axes.xaxis if which == "x" else self.axes.yaxis
+        if high < 100 * low:
+            axis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
+        axis.set_major_formatter(PLAIN)
+        axis.set_minor_formatter(NullFormatter())
+
+    def open_mark(self, label: str, x: float, y: float, colour: str) -> None:
+        """Draw a hollow triangle that marks a lower bound, such as the age of an operation that has not ended."""
+        series_style: dict[str, Any] = {"marker": "^", "markersize": 5, "markerfacecolor": "white", "linestyle": "none"}
+        (mark,) = self.axes.plot(
+            [x / self.x_scale.factor], [y / self.y_scale.factor], color=colour, clip_on=False, zorder=4, **series_style
+        )
+        self.entries.setdefault(label, mark)
+        self.min_named = 1
+        self.builder.note(self, label, Series(np.array([x]), np.array([y])))
+
+    def counts_by_decade(self, largest: float) -> None:
+        """Use a y axis that is linear up to 1 and logarithmic above, so that 1 and 100,000 chunks are both visible."""
+        decades = [float(10**power) for power in range(len(str(max(1, int(largest)))))]
+        kept = decades[:: -(-len(decades) // 4)]
+        self.axes.set_yscale("symlog", linthresh=1, linscale=0.4)
+        self.axes.yaxis.set_major_locator(FixedLocator([0, *kept]))
+        self.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+        self.axes.yaxis.set_minor_locator(FixedLocator(decades))
+        self.axes.set_ylim(0, 1.6 * max(1.0, largest))
+
+    def limit_axes(self, rows: Sequence[Row]) -> None:
+        """Cap percentage axes at 100 % unless ``rows`` has a larger value; start linear duration axes at 0."""
+        axes = self.axes
+        if self.y_scale.unit in _TIME_UNITS and axes.get_yscale() == "linear" and axes.get_ylim()[0] > 0:
+            axes.set_ylim(bottom=0)
+        is_cut = False
+        if self.x_scale.unit == "%" and axes.get_xlim()[1] > 100 and not any(row[2] > 1 + 1e-9 for row in rows):
+            axes.set_xlim(right=100)
+            is_cut = True
+        if self.y_scale.unit == "%" and axes.get_ylim()[1] > 100 and not any((row[4] or 0) > 1 + 1e-9 for row in rows):
+            axes.set_ylim(top=100)
+            is_cut = True
+        for line in axes.lines if is_cut else ():
+            # A point or a line at 100 % is drawn whole.
+            (left, right), (bottom, top) = sorted(axes.get_xlim()), sorted(axes.get_ylim())
+            x, y = np.asarray(line.get_xydata(), dtype=np.float64).T
+            if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
+                line.set_clip_on(False)
+
+    def label_narrow_log_axes(self) -> None:
+        """Give finer ticks to a logarithmic axis that shows fewer than two: its values could not be read."""
+        for axis in (self.axes.xaxis, self.axes.yaxis):
+            if not isinstance(axis.get_major_locator(), LogLocator) or _count_visible_ticks(axis) >= 2:
+                continue
+            # Where even these are too few, matplotlib uses the ticks of a linear axis.
+            axis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
+            if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
+                axis.set_major_formatter(PLAIN)
+            axis.set_minor_formatter(NullFormatter())
+
+    def abbreviate_millions(self) -> None:
+        """Write 1.5M on the ticks of a linear y axis. Otherwise a factor would stand above it, where the legend is."""
+        axis = self.axes.yaxis
+        if isinstance(axis.get_major_formatter(), ScalarFormatter) and max(np.abs(axis.get_view_interval())) >= 1e6:
+            axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+
+    def make_single_curve_solid(self) -> None:
+        """Remove the dashes of the only curve and of its fault-free baseline: there is nothing to tell apart."""
+        lines = [curve for curve in self.curves if curve.get_linestyle() != "None"]
+        if sum(line.get_color() != BASELINE_GREY for line in lines) == 1:
+            for line in lines:
+                line.set_linestyle(SOLID)
+
+    def legend(self, lift_points: float) -> int:
+        """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
+        above = self.builder.panels[self.builder.panels.index(self) - 1] if self is not self.builder.panels[0] else None
+        if len(self.entries) < self.min_named or (above is not None and above.entries.keys() == self.entries.keys()):
+            return 0
+        columns = fitting_columns(self.entries, self.builder.width_in - _LABELS_IN)
+        self.axes.legend(
+            list(self.entries.values()),
+            [fill(label, _LEGEND_CHARACTERS) for label in self.entries],
+            loc="lower left",
+            bbox_to_anchor=(-0.02, 1.0),
+            borderaxespad=lift_points / 6.8,
+            ncols=columns,
+            title=self.builder.legend_title or None,
+            alignment="left",
+        )
+        return -(-len(self.entries) // columns) + bool(self.builder.legend_title)
+
+
+class FigureBuilder:
+    """A figure under construction: its panels from top to bottom, its legend entries and its data so far."""
+
+    def __init__(
+        self, heights: Sequence[float], width_in: float = COLUMN_IN, columns: int = 1, axes: Sequence[Axes] | None = None
+    ) -> None:
+        """Create a grid of panels, filled row by row. ``heights`` holds the height of each row in inches.
+
+        If the caller's ``axes`` are given, they take the place of the grid, and their figure keeps its layout. A figure
+        that passes none draws all its panels, and the builder keeps those of the active :class:`Layout`.
+        """
+        self._layout = _ACTIVE_LAYOUT.get(Layout()) if axes is None else Layout()
+        self._names: list[str] = []
+        axes = axes or self._layout.axes
+        width_in = self._layout.width_in or width_in
+        if self._layout.panels:
+            heights = [max(heights)] * len(self._layout.panels)
+            columns = 1
+        self.width_in = width_in
+        self.heights_in = list(heights)
+        self.label_break = " " if len(heights) == 1 else "\n"
+        with paper_style():
+            self.figure = Drawing(figsize=(width_in, sum(heights)))
+            grid = self.figure.add_gridspec(len(heights), columns, height_ratios=self.heights_in)
+            self._free = list(axes) or [
+                self.figure.add_subplot(grid[row, column]) for row in range(len(heights)) for column in range(columns)
+            ]
+        self.figure.set_layout_engine("constrained", h_pad=0.03, w_pad=0.02, hspace=0.02)
+        if axes:
+            self.figure.host = axes[0].figure.figure
+            # A layout engine has yet to widen the axes.
+            self.width_in = 1.15 * axes[0].bbox.width / axes[0].figure.dpi + _LABELS_IN
+        self.panels: list[Panel] = []
+        #: What the series in the legend are values of.
+        self.legend_title = ""
+        self.band_alpha = 0.18
+        #: Rows of marks above the top panel.
+        self.mark_rows = 0
+        self._marks: dict[str, Artist] = {}
+        self._rows: list[Row] = []
+
+    def panel(self, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> Panel:
+        """Create the next panel, filling the grid row by row from the top."""
+        self._names.append(name)
+        if self._layout.has_choice and (not self._free or name not in (self._layout.panels or [name])):
+            return Panel(self, Figure().add_subplot(), name, x_scale, y_scale, y_label)
+        panel = Panel(self, self._free.pop(0), name, x_scale, y_scale, y_label)
+        self.panels.append(panel)
+        return panel
+
+    @property
+    def has_room(self) -> bool:
+        """Whether there is space for another panel."""
+        return bool(self._free)
+
+    def leave_empty(self) -> None:
+        """Leave the next panel's space empty."""
+        if not self._layout.has_choice:
+            self._free.pop(0).set_axis_off()
+
+    def mark(self, label: str, artist: Artist) -> None:
+        """Add a legend entry below the panels, such as a trigger or a cut, once per label."""
+        self._marks.setdefault(label, artist)
+
+    def mark_hollow(self, label: str = "hollow: lower bound") -> None:
+        """Explain hollow markers in the legend."""
+        self.mark(label, Line2D([], [], color=MARK_GREY, ls="none", marker="o", markersize=4, markerfacecolor="white"))
+
+    def mark_ring(self) -> None:
+        """Explain the rings of a Pareto front in the legend."""
+        self.mark("Pareto-optimal", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
+
+    def mark_series(self, label: str, series_style: SeriesStyle) -> None:
+        """Add a series of points to the legend, with a filled marker even if some of its points are hollow."""
+        self.mark(
+            label, Line2D([], [], color=series_style.colour, linestyle="none", marker=series_style.marker, markersize=4)
+        )
+
+    def note(self, panel: Panel, label: str, series: Series) -> None:
+        """Record the data of a series for the figure's CSV file."""
+        if panel not in self.panels:
+            return
+        empty: list[float | None] = [None] * len(series.x)
+        low = empty if series.low is None else series.low.tolist()
+        high = empty if series.high is None else series.high.tolist()
+        x_unit, y_unit = base_unit(panel.x_scale.unit), base_unit(panel.y_scale.unit)
+        rows = zip(series.x.tolist(), series.y.tolist(), low, high, strict=True)
+        self._rows += [(panel.name, label, x, x_unit, y, y_unit, bottom, top) for x, y, bottom, top in rows]
+
+    def note_span(self, label: str, start_s: float, end_s: float) -> None:
+        """Record a trigger or a cut as a CSV row: x and low are its start, high is its end."""
+        self._rows.append(("marks", label, start_s, "s", None, "s", start_s, end_s))
+
+    def check_choice(self) -> None:
+        """Raise ScenarioError if the chosen panels or axes do not match the panels that were drawn."""
+        self._layout.select(self._names)
+
+    def finish(self, name: str, title: str, caption: str) -> Drawing:
+        """Place the legends outside the axes, where they cover no data, and make room for them."""
+        self.check_choice()
+        drawing = self.figure
+        drawing.name, drawing.title, drawing.caption, drawing.rows = name, title, caption, tuple(self._rows)
+        with paper_style():
+            for panel in self.panels:
+                if not any(curve.get_label() in self._marks for curve in panel.curves):
+                    panel.make_single_curve_solid()
+                panel.limit_axes([row for row in self._rows if row[0] == panel.name])
+                panel.label_narrow_log_axes()
+                panel.abbreviate_millions()
+            for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
+                _keep_labels_literal(axes)
+            marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0
+            for panel in self.panels if drawing.host else ():
+                panel.entries = (panel.entries if len(panel.entries) >= panel.min_named else {}) | self._marks
+                panel.min_named = 1
+            rows = [panel.legend(2 + marks_points * (panel is self.panels[0])) for panel in self.panels]
+            if drawing.host:
+                return drawing
+            if self._marks:
+                columns, heading = fitting_columns(self._marks, self.width_in), "" if any(rows) else self.legend_title
+                rows.append(-(-len(self._marks) // columns) + bool(heading))
+                self.figure.legend(
+                    list(self._marks.values()),
+                    list(self._marks),
+                    loc="outside lower center",
+                    ncols=columns,
+                    title=heading,
+                )
+            self.figure.align_ylabels([panel.axes for panel in self.panels])
+            height_in = sum(self.heights_in) + _LEGEND_ROW_IN * sum(rows) + marks_points / 72
+            self.figure.set_size_inches(self.width_in, height_in)
+            # The layout is computed once for all formats: one for each format took a third of the time.
+            engine = self.figure.get_layout_engine()
+            assert engine is not None
+            engine.execute(self.figure)
+            # Not "none", for which matplotlib draws each figure twice when it is saved.
+            self.figure.set_layout_engine(None)
+        return drawing
+
+
+@dataclass(frozen=True)
+class Layout:
+    """What the caller chooses of a figure: its width, the axes to draw into, its panels, and its time windows."""
+
+    width_in: float | None = None
+    axes: Sequence[Axes] = ()
+    panels: Sequence[str] = ()
+    bin_s: float | None = None
+
+    @property
+    def has_choice(self) -> bool:
+        """Whether only some panels may be wanted."""
+        return bool(self.axes or self.panels)
+
+    @contextmanager
+    def activate(self) -> Iterator[None]:
+        """Apply the layout to the figures that are drawn in the block, which thus need not pass it on."""
+        layout_token = _ACTIVE_LAYOUT.set(self)
+        window_token = CHOSEN_WINDOW_S.set(self.bin_s)
+        try:
+            yield
+        finally:
+            CHOSEN_WINDOW_S.reset(window_token)
+            _ACTIVE_LAYOUT.reset(layout_token)
+
+    def select(self, names: Sequence[str], limit: int | None = None) -> list[str]:
+        """Return the chosen panels among ``names``; by default the first ones. Raises ScenarioError."""
+        if unknown := [name for name in self.panels if name not in names]:
+            raise ScenarioError(f"the figure has no panel {unknown[0]!r} (panels: {', '.join(names)})")
+        chosen = list(self.panels or names[: len(self.axes) or limit])
+        if self.axes and len(self.axes) != len(chosen):
+            raise ScenarioError(f"ax has {len(self.axes)} axes: give one for each panel ({', '.join(chosen)})")
+        return chosen
+
+    def create_builder(self, count: int, height_in: float, columns: int = 1) -> FigureBuilder:
+        """Return a builder for ``count`` panels of that height, in ``columns`` columns if the width allows it."""
+        width_in = self.width_in or (PAGE_IN if columns > 1 else COLUMN_IN)
+        columns = columns if width_in > 1.5 * COLUMN_IN else 1
+        return FigureBuilder([height_in] * -(-count // columns), width_in, columns, self.axes)
+
+
+_ACTIVE_LAYOUT: ContextVar[Layout] = ContextVar("active_layout")
+
+
+def get_active_layout() -> Layout:
+    """Return the layout that the caller of a run's figure has chosen."""
+    return _ACTIVE_LAYOUT.get(Layout())
+
+
+def draw_named(figures: Mapping[str, Callable[..., Drawing | Omitted]], name: str, *arguments: object) -> Drawing:
+    """Draw the figure ``name``. Raises ScenarioError for an unknown name, and with the reason if it has no data."""
+    if name not in figures:
+        raise ScenarioError(f"there is no figure {name!r} (figures: {', '.join(figures)})")
+    drawn = figures[name](*arguments)
+    if isinstance(drawn, Omitted):
+        raise ScenarioError(f"no figure {name!r}: {drawn.reason}")
+    return drawn
+
+
+def fitting_columns(entries: Mapping[str, Artist], width_in: float) -> int:
+    """The maximum number of columns (up to 5) in which a legend of these entries fits into ``width_in``.
+
+    The order is that of the legend: down the first column, then down the next. Each column is as wide as its longest
+    label.
+    """
+    font = FontProperties(size=matplotlib.rcParams["legend.fontsize"])
+    widths = [text_to_path.get_text_width_height_descent(label, font, False)[0] for label in entries]
+    for count in range(min(5, len(entries)), 1, -1):
+        if sum(_HANDLE_POINTS + max(column) for column in np.array_split(widths, count)) <= 72 * width_in:
+            return count
+    return 1
+
+
+def short_count(value: float) -> str:
+    """A count for an axis: 0, 10, 1k, 100k, 10M."""
+    for factor, letter in ((1e6, "M"), (1e3, "k")):
+        if abs(value) >= factor:
+            return f"{value / factor:g}{letter}"
+    return f"{value:g}"
+
+
+def base_unit(unit: str) -> str:
+    """Return the base unit in which data for an axis ``unit`` is recorded: seconds, bytes, bytes/s or ratio."""
+    parsed = parse_numbers([f"1{unit.removeprefix('1')}"])
+    return unit if parsed is None else parsed[0]

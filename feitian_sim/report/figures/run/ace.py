@@ -1,0 +1,85 @@
+"""Figure ``pages``: the instances of web applications over time."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from itertools import cycle
+from types import MappingProxyType
+
+import numpy as np
+
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BLACK,
+    BLUE,
+    DASHED,
+    DOTTED,
+    GREEN,
+    ORANGE,
+    PURPLE,
+    SKY,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import Scale
+
+_SAMPLED = "ace.sampled"
+#: Lines of healthy instances, one for each version, and of those in other states, all versions together.
+_VERSIONS = (BLUE, GREEN, PURPLE, ORANGE)
+_STATES: Mapping[str, SeriesStyle] = MappingProxyType(
+    {
+        "starting": SeriesStyle(SKY, DASHED),
+        "unhealthy": SeriesStyle(VERMILLION, SOLID),
+        "leaving": SeriesStyle(BLACK, DOTTED),
+    }
+)
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the instances of web applications: healthy ones by version, and the others by state."""
+    if not any(run.count(_SAMPLED) for run in data.runs):
+        return Omitted("there is no web application: there is no ace.sampled")
+    runs = [run for run in data.runs if run.count(_SAMPLED)]
+    lines = [
+        (f"{application} {version}", "healthy", {"application": application, "version": version}, SeriesStyle(colour))
+        for (application, version), colour in zip(_versions(runs), cycle(_VERSIONS), strict=False)
+    ]
+    builder = FigureBuilder([2.0], width_in)
+    with paper_style():
+        panel = builder.panel("instances", time_scale(data), Scale(1.0, ""), "instances")
+        largest = 1.0
+        for name, state, chosen, series_style in (
+            *lines,
+            *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
+        ):
+            series = held_over_runs([_instances(run, chosen, state) for run in runs])
+            if series.largest:
+                panel.line(name, series, series_style, steps=True)
+                largest = max(largest, series.largest)
+        panel.axes.set_ylim(0, 1.15 * largest)
+    draw_timeline(builder, data)
+    caption = "Instances of each version that routers find healthy, and those that start, are unhealthy, or leave."
+    return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
+
+
+def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
+    """The versions of all applications, in order of first appearance."""
+    found: dict[tuple[str, str], None] = {}
+    for run in runs:
+        names = (run.column(_SAMPLED, name).tolist() for name in ("application", "version"))
+        found |= dict.fromkeys(zip(*names, strict=True))
+    return found
+
+
+def _instances(run: Tables, chosen: Mapping[str, str], state: str) -> tuple[Floats, Floats]:
+    """Return the sample times, and the number of instances in ``state`` at each. Missing rows count as 0."""
+    found = rows(run.columns(_SAMPLED), **chosen)
+    sampled_s = np.unique(run.column(_SAMPLED, "time_s"))
+    places = np.searchsorted(sampled_s, found["time_s"])
+    return sampled_s, np.bincount(places, weights=found[state], minlength=len(sampled_s)).astype(np.float64)

@@ -1,0 +1,84 @@
+"""Figure ``alarms``: the alarms of each rule over time, and below them the faults that happened."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+from matplotlib.collections import LineCollection
+from matplotlib.lines import Line2D
+
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Series
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, paper_style
+from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
+from feitian_sim.report.figures.drawing.units import Scale
+
+#: Height of a row, inches.
+_ROW_IN = 0.12
+#: A bar: its row, start and end, and whether it matches a bar of the other panel.
+_Bar = tuple[str, float, float, bool]
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the alarms and faults of run 0, with a row for each rule and each kind of fault."""
+    run = data.runs[0]
+    rules = run.column("shennong.watched", "rule").tolist()
+    if not rules:
+        return Omitted("nothing was watched: there is no shennong.watched")
+    from feitian_sim.shennong.truth import alarms_of, belonging, faults_of, noticing
+
+    alarms, faults = alarms_of(run), faults_of(run)
+    true = {position for position, _ in belonging(alarms, faults)}
+    noticed = {number for _, number in noticing(alarms, faults)}
+    raised = [(alarm.rule, alarm.fired_s, alarm.resolved_s, number in true) for number, alarm in enumerate(alarms)]
+    happened = [(fault.kind, fault.start_s, fault.end_s, number in noticed) for number, fault in enumerate(faults)]
+    kinds = sorted({fault.kind for fault in faults})
+    heights = [0.3 + _ROW_IN * len(rows) for rows in (rules, kinds) if rows]
+    # A single panel needs room for the axis and the legend.
+    builder = FigureBuilder(heights if kinds else [max(0.8, heights[0])], width_in)
+    with paper_style():
+        _panel(builder, data, "alarms", rules, raised, ("true alarm", "false alarm"))
+        if kinds:
+            _panel(builder, data, "faults", kinds, happened, ("noticed fault", "missed fault"))
+        draw_time_axis(builder, data)
+    return builder.finish("alarms", "Alarms and faults", _CAPTION)
+
+
+def _panel(
+    builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar], labels: tuple[str, str]
+) -> None:
+    panel = builder.panel(name, time_scale(data), Scale(1.0, ""), name)
+    for label, is_matched, colour, width in ((labels[0], True, BLUE, 3.0), (labels[1], False, VERMILLION, 1.6)):
+        _bars(panel, data, rows, [bar for bar in bars if bar[3] is is_matched], (label, colour, width))
+    panel.min_named = 1
+    panel.axes.set_yticks(range(len(rows)), rows)
+    panel.axes.set_ylim(len(rows) - 0.4, -0.6)
+
+
+def _bars(
+    panel: Panel, data: RunData, rows: Sequence[str], bars: Sequence[_Bar], series_style: tuple[str, str, float]
+) -> None:
+    if not bars:
+        return
+    label, colour, width = series_style
+    at = np.array([rows.index(row) for row, _, _, _ in bars], dtype=np.float64)
+    start_s = np.array([start for _, start, _, _ in bars])
+    end_s = np.minimum([end for _, _, end, _ in bars], data.duration_s)
+    factor = panel.x_scale.factor
+    lines = [[(a / factor, row), (b / factor, row)] for a, b, row in zip(start_s, end_s, at, strict=True)]
+    panel.axes.add_collection(LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3))
+    # A tick marks the start, so that very short intervals are visible too.
+    panel.axes.plot(start_s / factor, at, marker="|", markersize=4, markeredgewidth=0.8, color=colour, linestyle="none")
+    panel.entries[label] = Line2D([], [], color=colour, linewidth=width, marker="|", markersize=4, markeredgewidth=0.8)
+    panel.builder.note(panel, label, Series(start_s, at, start_s, end_s))
+
+
+_CAPTION = (
+    "Alarms of each rule from the moment in which they fired until they were resolved, and the faults of each kind, in "
+    "run 0. A true alarm was raised for a component hit by a fault that its rule is meant to detect, for its machine or "
+    "its rack, while the fault lasted or soon after. A fault is noticed when such an alarm is raised while it lasts or "
+    "still fires when it starts. An alarm after the end of a fault notices the one that ended last. Faults that no rule "
+    "is meant to detect are drawn as missed, but do not lower the share of all faults detected."
+)

@@ -1,0 +1,118 @@
+"""Figure ``completion``: distributions of job completion time and slowdown (time / critical path)."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, Series, thinned
+from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, SeriesStyle, paper_style
+from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, run_time
+
+#: Minimum width of a linear axis, as a share of its values.
+_MIN_SPAN = 0.1
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the distributions of completion time and slowdown for jobs that finished after the warm-up."""
+    jobs = [completions(run) for run in data.runs]
+    times_s = np.concatenate([took for took, _ in jobs]) if jobs else np.zeros(0)
+    slowdowns = np.concatenate([slow for _, slow in jobs]) if jobs else np.zeros(0)
+    slowdowns = slowdowns[np.isfinite(slowdowns)]
+    lasted_s = np.concatenate([still_open(run) for run in data.runs]) if jobs else np.zeros(0)
+    if not len(times_s):
+        more = f"; {len(lasted_s):,} had not ended when the run did" if len(lasted_s) else ""
+        return Omitted(f"no job finished: there is no fuxi.app_ended of a job{more}")
+    if len(times_s) + len(lasted_s) <= len(data.runs):
+        return Omitted("a single job has no distribution")
+    scale = run_time(float(np.percentile(times_s, 90)))
+    builder = FigureBuilder([1.7, 1.7] if len(slowdowns) else [2.2], width_in)
+    with paper_style():
+        panel = builder.panel("completion", scale, PERCENT, "jobs finished")
+        some = f", {len(lasted_s):,} more had not ended" if len(lasted_s) else ""
+        _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
+        panel.axes.set_xlabel(f"time from submission to the end ({scale.unit})")
+        if len(slowdowns):
+            below = builder.panel("slowdown", Scale(1.0, ""), PERCENT, "jobs slowed less")
+            _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
+            below.axes.set_xlabel("slowdown (times the critical path)")
+    return builder.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
+
+
+def _distribution(
+    panel: Panel, label: str, values: Floats, series_style: SeriesStyle, lasted: Floats | None = None
+) -> None:
+    x, share = shares(values, np.zeros(0) if lasted is None else lasted)
+    panel.line(label, Series(*thinned(x, share)), series_style, steps=True)
+    if x[-1] > LOG_RANGE * max(1e-9, float(x[0])):
+        panel.axes.set_xscale("log")
+        panel.axes.xaxis.set_major_formatter(PLAIN)
+    elif panel.x_scale.unit:
+        panel.axes.set_xlim(0, 1.05 * float(x[-1]) / panel.x_scale.factor or None)
+    else:
+        # The labels of values that are nearly the same would be long, and overlap.
+        low, high = panel.axes.get_xlim()
+        if high - low < _MIN_SPAN * high:
+            middle = (low + high) / 2
+            panel.axes.set_xlim(middle * (1 - _MIN_SPAN / 2), middle * (1 + _MIN_SPAN / 2))
+    panel.axes.set_ylim(0, 100)
+
+
+def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
+    """Return the CDF of durations, using the Kaplan-Meier estimate if there are censored durations.
+
+    ``lasted`` holds the ages of unfinished items. The curve stays below 1 if the longest duration is censored.
+    """
+    order = np.argsort(np.concatenate([ended, lasted]), kind="stable")
+    x = np.concatenate([ended, lasted])[order]
+    share: Floats = (np.arange(len(x), dtype=np.float64) + 1) / len(x)
+    if len(lasted):
+        at_risk = np.arange(len(x), 0, -1, dtype=np.float64)
+        survive: Floats = np.where(order < len(ended), 1 - 1 / at_risk, 1.0)
+        share = 1.0 - np.cumprod(survive, dtype=np.float64)
+    return np.append(x[:1], x), np.append(0.0, share)
+
+
+def still_open(run: Tables) -> Floats:
+    """For each job that had not ended at the end of the run, the time since its submission."""
+    submitted, ended = run.columns("fuxi.app_submitted"), run.column("fuxi.app_ended", "app").astype(str)
+    if not submitted:
+        return np.zeros(0)
+    chosen = (submitted["app_kind"].astype(str) == "job") & ~np.isin(submitted["app"].astype(str), ended)
+    lasted_s: Floats = run.duration_s - submitted["time_s"][chosen].astype(np.float64)
+    return lasted_s
+
+
+def completions(run: Tables) -> tuple[Floats, Floats]:
+    """For each job that finished after the warm-up: its duration, and its slowdown, NaN where that is not known."""
+    ended, submitted = run.settled("fuxi.app_ended"), run.columns("fuxi.app_submitted")
+    if not ended or not submitted:
+        return np.zeros(0), np.zeros(0)
+    jobs = submitted["app"][submitted["app_kind"].astype(str) == "job"].astype(str)
+    chosen = ended["ok"].astype(bool) & np.isin(ended["app"].astype(str), jobs)
+    took_s = ended["ran_s"][chosen].astype(np.float64)
+    ideal = ideal_s(run)
+    best = np.array([ideal.get(str(app), np.nan) for app in ended["app"][chosen].tolist()], dtype=np.float64)
+    return took_s, np.where(best > 0, took_s / np.where(best > 0, best, 1.0), np.nan)
+
+
+def ideal_s(run: Tables) -> dict[str, float]:
+    """Return each job's ideal duration without any waiting: the length of its critical path."""
+    columns = run.columns("fuxi.job_ended")
+    if not columns:
+        return {}
+    return {str(job): float(critical_s) for job, critical_s in zip(columns["job"], columns["critical_s"], strict=True)}
+
+
+def _caption(jobs: int, still: int, slowed: int) -> str:
+    text = f"Share of the {jobs:,} jobs that finished after the warm-up within a time of their submission."
+    if still:
+        text += f" The {still:,} that had not ended count with the time that they had lasted (Kaplan-Meier)."
+    if slowed:
+        text += (
+            " Slowdown: that time over the job's critical path, the longest way through its graph with each task as long "
+            "as its longest instance computes; 1 would be a job that never waited for anything."
+        )
+    return text

@@ -1,0 +1,107 @@
+"""Figure ``instances``: ECS host use, capacity sold, VM outages and rejected VM requests over time."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from types import MappingProxyType
+
+import numpy as np
+
+from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, counts, held_over_runs, peaks, step_series
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BASELINE_GREY,
+    BLUE,
+    CYCLE,
+    DASHED,
+    GREEN,
+    SKY,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import PERCENT, Scale
+from feitian_sim.report.figures.run.operations import window_edges
+
+_SAMPLED = "ecs.sampled"
+_COUNT = Scale(1.0, "")
+#: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
+_HOSTS = MappingProxyType(
+    {
+        "all": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
+        "with instances": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
+    }
+)
+_SHARES = MappingProxyType(
+    {
+        "vCPUs sold": ("sold_cores", "cores", SeriesStyle(BLUE, SOLID)),
+        "memory sold": ("sold_memory_bytes", "memory_bytes", SeriesStyle(GREEN, DASHED)),
+        "vCPUs stranded": ("stranded_cores", "cores", SeriesStyle(VERMILLION, SOLID)),
+        "memory stranded": ("stranded_memory_bytes", "memory_bytes", SeriesStyle(SKY, DASHED)),
+    }
+)
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw host and VM counts, sold and stranded vCPUs and memory, and any outages and rejected requests."""
+    if not any(run.count(_SAMPLED) for run in data.runs):
+        return Omitted("there were no hosts of instances: there is no ecs.sampled")
+    windows = window_edges(data)
+    few = {
+        "instances\ndown": step_series(windows, [_down(run, windows) for run in data.runs]),
+        "requests\nrejected": step_series(windows, [_rejected(run, windows) for run in data.runs]),
+    }
+    few = {label: series for label, series in few.items() if series.largest}
+    builder = FigureBuilder([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
+    with paper_style():
+        _sampled(builder, data, "hosts", _COUNT, _HOSTS)
+        _sampled(builder, data, "instances", _COUNT, {"instances": ("instances", "", CYCLE[0])})
+        _sampled(builder, data, "share of hosts", PERCENT, _SHARES)
+        for label, series in few.items():
+            panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
+            panel.line(panel.name, series, CYCLE[1], steps=True)
+            panel.axes.set_ylim(0, 1.15 * series.largest)
+    draw_timeline(builder, data)
+    return builder.finish("instances", "Instances and their hosts", _CAPTION + format_runs(data))
+
+
+def _sampled(
+    builder: FigureBuilder, data: RunData, label: str, scale: Scale, lines: Mapping[str, tuple[str, str, SeriesStyle]]
+) -> None:
+    """Draw a panel of sampled columns over time, omitting ratios that are always 0."""
+    runs = [run for run in data.runs if run.count(_SAMPLED)]
+    panel = builder.panel(label.replace("\n", " "), time_scale(data), scale, label)
+    largest = 0.0
+    for name, (part, whole, series_style) in lines.items():
+        values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]
+        sampled_s = [run.column(_SAMPLED, "time_s") for run in runs]
+        series = held_over_runs(list(zip(sampled_s, values, strict=True)))
+        if series.largest or not whole:
+            panel.line(name, series, series_style, steps=True)
+            largest = max(largest, series.largest)
+    panel.axes.set_ylim(0, 1.1 * max(largest, scale.factor) / scale.factor)
+
+
+def _down(run: Tables, windows: Floats) -> Floats:
+    """Return the peak number of VMs that were down at the same time, in each time window."""
+    from feitian_sim.services.ecs.metrics import outages
+
+    started_s, back_s = outages(run)
+    back_s = back_s[np.isfinite(back_s)]
+    steps = np.concatenate([np.ones(len(started_s)), -np.ones(len(back_s))])
+    return peaks(np.concatenate([started_s, back_s]), steps, windows)
+
+
+def _rejected(run: Tables, windows: Floats) -> Floats:
+    return counts(rows(run.columns("ecs.rejected"), request="RunInstance").get("time_s", np.zeros(0)), windows)
+
+
+_CAPTION = (
+    "All hosts, and those that have instances; instances that have a host; shares of all hosts' virtual "
+    "vCPUs and memory that instances have, and that are stranded: free on hosts where the next instance would find "
+    "no room; instances that were down although their users had not stopped them; rejected requests for an instance."
+)

@@ -1,0 +1,179 @@
+"""Figure ``job-gantt``: one job's task instances by machine, with retries, backup attempts and kills."""
+
+from __future__ import annotations
+
+import numpy as np
+from matplotlib.collections import LineCollection
+from matplotlib.lines import Line2D
+from matplotlib.ticker import FixedLocator, NullFormatter
+
+from feitian_sim.kernel.measures.tables import Column
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, Series, natural_order
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.drawing.style import (
+    BASELINE_GREY,
+    BLACK,
+    BLUE,
+    GREEN,
+    ORANGE,
+    PURPLE,
+    SKY,
+    VERMILLION,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_span
+from feitian_sim.report.figures.drawing.units import Scale, run_time
+from feitian_sim.report.figures.run.jobs import all_attempts_of, most_eventful_job
+
+_COLOURS = (BLUE, ORANGE, GREEN, PURPLE, SKY)
+#: Up to this number of machines all are labelled.
+_NAMED = 24
+#: With more attempts, only some of the machines are drawn: the chart would be unreadable and take megabytes.
+_DRAWN = 6_000
+#: Reasons with which an attempt was ended from outside, so that it did not fail by itself.
+KILLED = ("raced", "revoked", "taken back", "machine lost", "stopped", "gang stopped")
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw a Gantt chart of the job in run 0 that has the most failed and backup attempts."""
+    run = data.runs[0]
+    job = most_eventful_job(run)
+    if job is None:
+        return Omitted("no instance of a job ended: there is no fuxi.instance_ended")
+    attempts, step = some_machines(all_attempts_of(run, job), _DRAWN)
+    started_s, ended_s = attempts["started_s"].astype(np.float64), attempts["time_s"].astype(np.float64)
+    machines = [str(name) for name in attempts["machine"].tolist()]
+    rows, starts = lanes(machines, started_s, ended_s)
+    first_s, last_s = float(started_s.min()), float(ended_s.max())
+    scale = run_time(last_s)
+    builder = FigureBuilder([min(5.0, max(1.8, 1.0 + 0.07 * sum(count for _, _, count in starts)))], width_in)
+    with paper_style():
+        panel = builder.panel("machines", scale, Scale(1.0, ""), "machine")
+        panel.min_named = 1
+        _bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
+        _marks(panel, attempts, rows)
+        _machine_names(panel, starts)
+        draw_span(builder, data, first_s, last_s)
+    return builder.finish("job-gantt", f"Instances of {job}", _caption(job, len(rows), len(starts), step))
+
+
+def some_machines(attempts: dict[str, Column], maximum: int) -> tuple[dict[str, Column], int]:
+    """Downsample to about ``maximum`` task attempts by keeping every n-th machine. Return them and n."""
+    step = max(1, -(-len(attempts["machine"]) // maximum))
+    if step == 1:
+        return attempts, 1
+    machines = attempts["machine"].astype(str)
+    kept = sorted(np.unique(machines).tolist(), key=natural_order)[::step]
+    chosen = np.isin(machines, kept)
+    return {name: column[chosen] for name, column in attempts.items()}, step
+
+
+def lanes(machines: list[str], started_s: Floats, ended_s: Floats) -> tuple[Floats, list[tuple[str, int, int]]]:
+    """Return the chart row of each task attempt, and each machine's first row and row count.
+
+    Attempts that overlap in time on a machine get different rows, using as few rows as possible.
+    """
+    order = sorted(
+        range(len(machines)), key=lambda index: (natural_order(machines[index]), started_s[index], ended_s[index], index)
+    )
+    rows = np.zeros(len(machines))
+    starts: list[tuple[str, int, int]] = []
+    first = 0
+    free_s: list[float] = []
+    for index in order:
+        if not starts or machines[index] != starts[-1][0]:
+            first += len(free_s)
+            free_s = []
+            starts.append((machines[index], first, 0))
+        lane = next((number for number, until_s in enumerate(free_s) if until_s <= started_s[index]), len(free_s))
+        if lane == len(free_s):
+            free_s.append(0.0)
+            starts[-1] = (machines[index], first, len(free_s))
+        free_s[lane] = float(ended_s[index])
+        rows[index] = first + lane
+    return rows, starts
+
+
+def _bars(builder: FigureBuilder, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
+    scale = panel.x_scale
+    tasks = [str(task) for task in attempts["task"].tolist()]
+    # In order of their start.
+    started_s = attempts["started_s"]
+    names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(started_s, kind="stable").tolist()))
+    width = max(0.5, min(4.0, 0.55 * 72 * builder.heights_in[0] / max(1, count)))
+    for number, name in enumerate(names):
+        own = number < len(_COLOURS)
+        colour = _COLOURS[number] if own else BASELINE_GREY
+        label = name if own else "other tasks"
+        chosen = [index for index, task in enumerate(tasks) if task == name]
+        started, ended = attempts["started_s"][chosen], attempts["time_s"][chosen]
+        lines = [
+            [(start / scale.factor, row), (end / scale.factor, row)]
+            for start, end, row in zip(started, ended, rows[chosen], strict=True)
+        ]
+        panel.axes.add_collection(
+            LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3, alpha=0.9)
+        )
+        panel.entries.setdefault(label, Line2D([], [], color=colour, linewidth=4))
+        builder.note(panel, label, Series(started, rows[chosen], started, ended))
+    panel.axes.set_ylim(count - 0.4, -0.6)
+
+
+def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
+    good, backup = attempts["ok"].astype(bool), attempts["backup"].astype(bool)
+    still = attempts["is_open"]
+    killed = ~good & np.isin(attempts["reason"].astype(str), KILLED)
+    retry = ~backup & (_tries(attempts) > 0)
+    marks = (
+        ("retry starts", retry, "started_s", "o", "white", BLACK),
+        ("backup starts", backup, "started_s", "D", "white", VERMILLION),
+        ("failed", ~good & ~killed & ~still, "time_s", "x", BLACK, BLACK),
+        ("killed", killed, "time_s", "s", VERMILLION, BLACK),
+        ("had not ended", still, "time_s", ">", "white", BLACK),
+    )
+    for label, chosen, column, marker, face, edge in marks:
+        if chosen.any():
+            x = attempts[column][chosen] / panel.x_scale.factor
+            (line,) = panel.axes.plot(
+                x, rows[chosen], linestyle="none", marker=marker, markersize=3.2, markerfacecolor=face,
+                markeredgecolor=edge, markeredgewidth=0.8, zorder=5, clip_on=False,
+            )  # fmt: skip
+            panel.entries[label] = line
+            panel.builder.note(panel, label, Series(attempts[column][chosen].astype(np.float64), rows[chosen]))
+
+
+def _tries(attempts: dict[str, Column]) -> Floats:
+    """For each attempt, count the earlier attempts of the same task instance, excluding backup attempts."""
+    tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
+    keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
+    backup = attempts["backup"].astype(bool)
+    order = np.argsort(attempts["started_s"], kind="stable")
+    tries, seen = np.zeros(len(keys)), dict[str, int]()
+    for index in order.tolist():
+        tries[index] = seen.get(keys[index], 0)
+        seen[keys[index]] = seen.get(keys[index], 0) + (not backup[index])
+    return tries
+
+
+def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
+    axes = panel.axes
+    for _, first, _ in starts[1:]:
+        axes.axhline(first - 0.5, color="#E4E4E4", linewidth=0.4, zorder=1)
+    step = -(-len(starts) // _NAMED)
+    shown = starts[::step]
+    axes.yaxis.set_major_locator(FixedLocator([first + (count - 1) / 2 for _, first, count in shown]))
+    axes.yaxis.set_major_formatter(NullFormatter())
+    axes.set_yticks([first + (count - 1) / 2 for _, first, count in shown], [name for name, _, _ in shown], fontsize=5.5)
+    axes.grid(visible=False, axis="y")
+
+
+def _caption(job: str, attempts: int, machines: int, step: int) -> str:
+    some = "" if step == 1 else f" (one in {step} of them all)"
+    return (
+        f"The {attempts:,} attempts of the instances of {job} on {counted(machines, 'machine')}{some} in run 0; "
+        f"what a machine "
+        "ran at the same time lies in rows of its own. A retry is a further attempt of an instance whose earlier one "
+        "ended without success; a backup runs beside the first. The job is the one with the most failures and backups."
+    )

@@ -1,0 +1,102 @@
+"""Figure ``goodput``: answers, failures and attempts over time, for services whose requests failed or were retried."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import numpy as np
+
+from feitian_sim.kernel.measures.columns import peek, row_count, select
+from feitian_sim.kernel.measures.metric import Column, Tables, rows
+from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, add_sampling_error, counts, edges, step_series
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    CYCLE,
+    DASHED,
+    DOTTED,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import Scale, round_window_s
+
+#: The facts that end the requests of each service, from the top layer down.
+_REQUESTS = {
+    "ACE": "ace.page",
+    "ODPS": "odps.statement",
+    "RDS": "rds.transaction",
+    "OSS": "oss.operation",
+    "ECS": "ecs.operation",
+    "OTS": "ots.operation",
+    "Pangu": "pangu.operation",
+}
+_STYLES = {
+    "attempts": SeriesStyle(VERMILLION, DASHED, 1.0),
+    "goodput": SeriesStyle(BLUE, SOLID, 1.2),
+    "with an error": SeriesStyle(CYCLE[6].colour, SOLID, 0.9),
+    "shed": SeriesStyle("#009E73", DOTTED, 1.2),
+}
+_PANELS, _WINDOWS = 3, 60
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """A panel of request rates for each service with a load whose requests failed or were retried."""
+    windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
+    shown = [title for title, kind in _REQUESTS.items() if any(_has_trouble(run, kind) for run in data.runs)][:_PANELS]
+    if not shown:
+        return Omitted("no request of a load failed or was retried")
+    builder = FigureBuilder([2.3] if len(shown) == 1 else [1.45] * len(shown), width_in)
+    with paper_style():
+        for title in shown:
+            panel = builder.panel(title, time_scale(data), Scale(1.0, "1/s"), f"{title} requests")
+            rates = [_rates(run, _REQUESTS[title], windows) for run in data.runs]
+            for label, series_style in _STYLES.items():
+                series = step_series(windows, [run[label] for run in rates])
+                if len(data.runs) == 1 and label in ("goodput", "with an error") and title == "Pangu":
+                    ended = _of_loads(with_bins(data.runs[0], windows), _REQUESTS[title])
+                    series = add_sampling_error(series, rows(ended, ok=label == "goodput"), "weight")
+                if series.largest or label == "goodput":
+                    panel.line(label, series, series_style, steps=True)
+            panel.axes.set_ylim(bottom=0)
+    draw_timeline(builder, data)
+    caption = (
+        "Requests of loads that succeeded (goodput) and that ended with an error, in windows of "
+        f"{format_seconds(float(windows[1]))}. Attempts are those of all clients of the service, retries included, and "
+        "shed calls those that its servers rejected; both are averages between two samples (sample_every)."
+    )
+    return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
+
+
+def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:
+    ended = run.columns(kind)
+    return select(ended, peek(ended, "load") != "") if ended else {}
+
+
+def _totals(run: Tables, kind: str) -> Mapping[str, Column]:
+    return rows(run.columns("kuafu.service_totals"), service=kind.partition(".")[0])
+
+
+def _has_trouble(run: Tables, kind: str) -> bool:
+    ended = _of_loads(with_bins(run), kind)
+    return row_count(ended) > 0 and bool(
+        np.any(peek(ended, "error") != "") or np.any(_totals(run, kind).get("retries", 0))
+    )
+
+
+def _rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:
+    """The rate per second in each window, by the label of its curve."""
+    found = {label: np.zeros(len(windows) - 1) for label in _STYLES}
+    if ended := _of_loads(with_bins(run, windows), kind):
+        ok = peek(ended, "error") == ""
+        for label, chosen in (("goodput", ok), ("with an error", ~ok)):
+            found[label] = counts(peek(ended, "time_s")[chosen], windows, weights(ended)[chosen])
+    if totals := _totals(run, kind):
+        for label, total in (("attempts", totals["operations"] + totals["retries"]), ("shed", totals["shed"])):
+            found[label] = np.diff(np.interp(windows, np.append(0.0, totals["time_s"]), np.append(0, total)))
+    return {label: amounts / np.diff(windows) for label, amounts in found.items()}

@@ -1,0 +1,55 @@
+"""Figure ``power``: the power of machines, disks and switches over time."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Series, edges
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    DASH_DOT,
+    DASHED,
+    GREEN,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import Scale
+from feitian_sim.report.figures.run.traffic import growth, sampled_window_s
+
+_ENERGY = "hardware.energy"
+_STYLES = {
+    "machines": SeriesStyle(BLUE, SOLID),
+    "disks": SeriesStyle(VERMILLION, DASHED),
+    "switches": SeriesStyle(GREEN, DASH_DOT),
+}
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw power over time, with one line each for machines, disks and switches."""
+    if not any(run.count(_ENERGY) for run in data.runs):
+        return Omitted("energy was not sampled: there is no hardware.energy")
+    windows = edges(data.duration_s, sampled_window_s(data, _ENERGY))
+    builder = FigureBuilder([2.1], width_in)
+    with paper_style():
+        panel = builder.panel("power", time_scale(data), Scale(1.0, "kW"), "power")
+        for part, series_style in _STYLES.items():
+            panel.line(part, _in_kw(growth(data, windows, _ENERGY, "joules", part=part)), series_style, steps=True)
+        panel.axes.set_ylim(bottom=0)
+    draw_timeline(builder, data)
+    return builder.finish("power", "Power", _caption(data, float(windows[1])))
+
+
+def _in_kw(watts: Series) -> Series:
+    low, high = (None if band is None else band / 1000 for band in (watts.low, watts.high))
+    return Series(watts.x, watts.y / 1000, low, high)
+
+
+def _caption(data: RunData, window_s: float) -> str:
+    return (
+        f"Mean power of all machines without their disks, of all disks and of all switches, in windows of "
+        f"{format_seconds(window_s)}; without client machines and cooling." + format_runs(data)
+    )

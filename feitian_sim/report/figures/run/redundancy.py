@@ -1,0 +1,89 @@
+"""Figure ``redundancy``: the number of chunks missing one, two or more replicas, over time."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.report.data.redundancy_levels import trace_redundancy
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Series, held, mean_over_runs
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    DASHED,
+    DOTTED,
+    ORANGE,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, time_scale
+from feitian_sim.report.figures.drawing.units import Scale
+from feitian_sim.report.figures.run.loads import RunVariants
+
+_STYLES = {1: SeriesStyle(BLUE, SOLID), 2: SeriesStyle(ORANGE, DASHED, 1.3), 3: SeriesStyle(VERMILLION, DOTTED, 1.6)}
+#: If levels differ by more than this factor, the scale is linear up to 1 and logarithmic above.
+_LOG_RANGE = 50.0
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Chunks by number of missing replicas."""
+    if not levels(data):
+        return Omitted("no chunk was under-replicated in any sample")
+    builder = FigureBuilder([2.3], width_in)
+    with paper_style():
+        redundancy_panel(builder, data)
+    draw_timeline(builder, data)
+    title = "Stripes by missing pieces" if _is_coded(data) else "Chunks by missing replicas"
+    return builder.finish("redundancy", title, caption(data) + RunVariants(data, False).describe_runs())
+
+
+def redundancy_panel(builder: FigureBuilder, data: RunData) -> None:
+    """Draw the panel that counts chunks by their number of missing replicas."""
+    shown = {level: _chunks(data, level) for level in levels(data)}
+    groups, part = ("stripes", "piece") if _is_coded(data) else ("chunks", "replica")
+    panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), groups)
+    panel.min_named = 1
+    for level, series in shown.items():
+        panel.line(_label(level, part), series, _STYLES.get(level, _STYLES[3]), steps=True)
+    peaks = [series.largest for series in shown.values()]
+    if max(peaks) > _LOG_RANGE * min(peaks):
+        panel.counts_by_decade(max(peaks))
+    else:
+        panel.axes.set_ylim(bottom=0)
+
+
+def levels(data: RunData) -> tuple[int, ...]:
+    """Return the distinct per-chunk counts of missing replicas of any run, in ascending order."""
+    return tuple(sorted({level for run in data.runs for level in trace_redundancy(run).chunks}))
+
+
+def caption(data: RunData) -> str:
+    """Text below the figure."""
+    if _is_coded(data):
+        return (
+            "Stripes that miss that many of their pieces on disks that work and can be reached, sampled through the run. "
+            "A chunk that is still replicated counts as a stripe of its replicas."
+        )
+    return (
+        "Chunks that miss that many of their replicas on disks that work and can be reached, sampled through the "
+        "run. A chunk that misses all of them cannot be read while it does."
+    )
+
+
+def _is_coded(data: RunData) -> bool:
+    # In the batched model, a dataset has fewer groups than chunks if they are stripes.
+    is_batched = any(run.total("pangu.placed", "groups") < run.total("pangu.placed", "chunks") for run in data.runs)
+    return is_batched or any(run.last("pangu.space", "coded_bytes") for run in data.runs)
+
+
+def _chunks(data: RunData, level: int) -> Series:
+    runs = [trace_redundancy(run) for run in data.runs]
+    times_s = np.unique(np.concatenate([run.times_s for run in runs]))
+    chunks = [held(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s))), times_s) for run in runs]
+    return mean_over_runs(times_s, chunks)
+
+
+def _label(level: int, part: str) -> str:
+    return f"{level} {part} missing" if level == 1 else f"{level} {part}s missing"

@@ -1,0 +1,69 @@
+"""Figure ``repair``: the replicas that wait to be restored; and the panel of repair throughput."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.report.data.byte_rates import copy_rate
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, average_steps, peaks, step_series, window_of
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import Scale, rate
+from feitian_sim.report.figures.run.operations import byte_windows, sampled, window_edges
+
+_RATE = SeriesStyle(GREEN, SOLID)
+_BACKLOG = SeriesStyle(VERMILLION, DASHED)
+_RUNNING = SeriesStyle(PURPLE, SOLID)
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the peak number of replicas to restore in each window, and the number of running chunk copies."""
+    if not repaired(data):
+        return Omitted("nothing was repaired")
+    windows = window_edges(data)
+    backlog = step_series(windows, [_backlog(run, windows) for run in data.runs])
+    running = sampled(data, "pangu.repair_queue", "running")
+    builder = FigureBuilder([2.0], width_in)
+    with paper_style():
+        panel = builder.panel("backlog", time_scale(data), Scale(1.0, ""), "replicas")
+        panel.min_named = 1
+        panel.line("replicas to restore", backlog, _BACKLOG, steps=True)
+        panel.counts_by_decade(backlog.largest)
+        if running.largest > 0:
+            panel.line("clones running", running, _RUNNING, steps=True)
+    draw_timeline(builder, data)
+    caption = (
+        "Replicas to restore: the peak in each window that the master had queued and that were not yet restored. "
+        "Clones running: as sampled."
+    )
+    return builder.finish("repair", "Repair queue", caption + format_runs(data))
+
+
+def repaired(data: RunData) -> bool:
+    """Whether any chunk was repaired, at least in part, in any run."""
+    return any(run.count("pangu.repair") or run.count("hardware.transferred", purpose="repair") for run in data.runs)
+
+
+def repair_panel(builder: FigureBuilder, data: RunData) -> None:
+    """The panel of repair throughput."""
+    windows = byte_windows(data)
+    series = average_steps([step_series(windows, [copy_rate(run, "repair", windows)]) for run in data.runs])
+    panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair")
+    panel.line("repair", series, _RATE, steps=True)
+    panel.axes.set_ylim(bottom=0)
+
+
+def _backlog(run: Tables, windows: Floats) -> Floats:
+    """Return the peak repair backlog per window, from finished repairs and from repair queue samples."""
+    columns = run.columns("pangu.repair")
+    chunks = run.column("pangu.repair", "chunks").astype(np.float64)
+    highest = np.zeros(len(windows) - 1)
+    if columns:
+        times_s = np.concatenate([columns["queued_s"], columns["time_s"]])
+        highest = peaks(times_s, np.concatenate([chunks, -chunks]), windows)
+    waiting = run.column("pangu.repair_queue", "queued") + run.column("pangu.repair_queue", "running")
+    np.maximum.at(highest, window_of(run.column("pangu.repair_queue", "time_s"), windows), waiting)
+    return highest

@@ -1,0 +1,64 @@
+"""Figure ``service``: the partitions of services on Fuxi, such as OTS, over time."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    DASHED,
+    DOTTED,
+    GREEN,
+    SOLID,
+    VERMILLION,
+    SeriesStyle,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
+from feitian_sim.report.figures.drawing.units import Scale
+
+_MOVED = "fuxi.partition_moved"
+#: Curves of partitions: the change of the count by each kind of fact.
+_PARTITIONS = {
+    "served": ({"fuxi.partition_loaded": 1, "fuxi.partition_unloaded": -1}, SeriesStyle(BLUE, SOLID)),
+    "splits so far": ({"fuxi.partition_split": 1}, SeriesStyle(VERMILLION, DASHED)),
+    "moves so far": ({_MOVED: 1}, SeriesStyle(GREEN, DOTTED, 1.4)),
+}
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the partitions of services on Fuxi, such as OTS, over time."""
+    if not any(run.count("fuxi.partition_loaded") for run in data.runs):
+        return Omitted("no service has partitions: there is no fuxi.partition_loaded")
+    builder = FigureBuilder([2.0], width_in)
+    with paper_style():
+        panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
+        for name, (steps, series_style) in _PARTITIONS.items():
+            series = held_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
+            if series.largest:
+                panel.line(name, series, series_style, steps=True)
+        panel.axes.set_ylim(bottom=0)
+    draw_timeline(builder, data)
+    caption = "Partitions that a worker serves, and how often one was split, or went from one worker to another."
+    return builder.finish("service", "Partitions of services", caption + format_runs(data))
+
+
+def _levels(run: Tables, steps: dict[str, int]) -> tuple[Floats, Floats]:
+    found = {kind: _when(run, kind) for kind in steps}
+    times_s = np.concatenate(list(found.values()))
+    by = np.concatenate([np.full(len(found[kind]), float(step)) for kind, step in steps.items()])
+    order = np.argsort(times_s, kind="stable")
+    levels: Floats = np.cumsum(by[order])
+    return times_s[order], levels
+
+
+def _when(run: Tables, kind: str) -> Floats:
+    """Return the times of the facts of ``kind``. Moves exclude placing a partition that had no worker."""
+    times_s: Floats = run.column(kind, "time_s")
+    if kind == _MOVED:
+        times_s = times_s[run.column(kind, "reason").astype(str) != "placed"]
+    return times_s

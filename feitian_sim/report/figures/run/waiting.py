@@ -1,0 +1,56 @@
+"""Figure ``waiting``: the tail distribution of the time that requests wait for a CPU core."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, Series, thinned
+from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.style import BLUE, DASHED, VERMILLION, SeriesStyle, paper_style
+from feitian_sim.report.figures.drawing.units import PERCENT, latency
+
+_WAITED, _SERVED = SeriesStyle(BLUE), SeriesStyle(VERMILLION, DASHED)
+#: Number of the longest times that are left out, because they are too few for a share.
+_FEWEST = 10
+
+
+def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
+    """Draw the tail distributions of waiting and service times. Exponential times form a straight line."""
+    waited_s, served_s = (_times(data, column) for column in ("waited_s", "service_s"))
+    if len(waited_s) <= _FEWEST:
+        return Omitted("no request was served by a core alone: there is no hardware.request")
+    still = [run.durations(None, "hardware.request", "wait") for run in data.runs]
+    open_s = [np.concatenate([durations.open, durations.recurring]) for durations in still if durations is not None]
+    waited_s = np.concatenate([waited_s, *open_s])
+    scale = latency(float(waited_s.mean()) or float(served_s.mean()))
+    builder = FigureBuilder([2.3], width_in)
+    with paper_style():
+        panel = builder.panel("waiting", scale, PERCENT, "requests that take longer")
+        panel.line(f"waiting, mean {scale.format(float(waited_s.mean()))}", _longer(waited_s), _WAITED)
+        panel.line(f"service, mean {scale.format(float(served_s.mean()))}", _longer(served_s), _SERVED)
+        panel.axes.set_yscale("log")
+        panel.axes.yaxis.set_major_formatter(PLAIN)
+        panel.axes.set_xlim(left=0)
+        panel.axes.set_xlabel(f"time ({scale.unit})")
+    return builder.finish("waiting", "Waiting times", _CAPTION)
+
+
+def _times(data: RunData, column: str) -> Floats:
+    """Return a duration column pooled over all runs, excluding requests that arrived during the warm-up."""
+    tables = [run.columns("hardware.request") for run in data.runs]
+    parts = [columns[column][columns["arrived_s"] >= data.warmup_s] for columns in tables if columns]
+    return np.concatenate(parts).astype(np.float64) if parts else np.zeros(0)
+
+
+def _longer(times_s: Floats) -> Series:
+    ordered = np.sort(times_s)[:-_FEWEST]
+    longer = 1.0 - np.arange(1, len(ordered) + 1) / len(times_s)
+    return Series(*thinned(ordered, longer))
+
+
+_CAPTION = (
+    "Share of the requests that waited for a core, and that were served, longer than a time, over all runs and "
+    "without the warm-up. Requests that still waited at the end count with their time until then. "
+    "Exponentially distributed times lie on a straight line."
+)

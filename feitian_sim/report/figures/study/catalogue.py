@@ -1,0 +1,124 @@
+"""The figures of sweeps and comparisons by name, for their reports and for Python."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.answer.withheld import LATENCIES, REPAIR_TIMES, THROUGHPUTS
+from feitian_sim.experiments.kinds import kind_of
+from feitian_sim.experiments.results.reader import StudyFolder
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
+from feitian_sim.report.data.variants import Variants
+from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted, draw_named
+from feitian_sim.report.figures.drawing.gallery import Gallery
+from feitian_sim.report.figures.drawing.style import COLUMN_IN
+from feitian_sim.report.figures.run import shown_distributions
+from feitian_sim.report.figures.study import comparison, overlays, scaling
+from feitian_sim.report.figures.study import conditions as condition_figures
+from feitian_sim.report.figures.study import sweep as sweep_figure
+from feitian_sim.report.plots import Plotter, as_list
+
+_Figure = Callable[[Any, Layout], Drawing | Omitted]
+_Figures = Mapping[str, _Figure]
+
+
+def _showing(draw: _Figure, *names: str) -> _Figure:
+    """Return a figure that is omitted if a shown run withholds a load or one of the values ``names``."""
+
+    def draw_reported(variants: Any, layout: Layout) -> Drawing | Omitted:
+        for point in variants.shown:
+            shortfalls = variants.read_shortfalls(point)
+            of_loads = (shortfall for shortfall in shortfalls if shortfall.load and names != REPAIR_TIMES)
+            if (shortfall := find_shortfall(shortfalls, *names) or next(of_loads, None)) is not None:
+                return Omitted(f"the values of {point.label} are withheld: {format_remedy(shortfall)}")
+        return draw(variants, layout)
+
+    return draw_reported
+
+
+OVERLAYS: _Figures = {
+    "cdf": shown_distributions.draw,
+    "latency-throughput": _showing(overlays.draw_latency_throughput, *LATENCIES),
+    "completion": overlays.draw_completion,
+    "job-transfers": overlays.draw_job_transfers,
+    "throughput": _showing(overlays.draw_throughput, *THROUGHPUTS),
+    "recovery": _showing(overlays.draw_recovery, *REPAIR_TIMES),
+    "latency": _showing(overlays.draw_latency, *LATENCIES),
+    "latency-cdf": _showing(overlays.draw_latency_cdf, *LATENCIES),
+    "latency-tail": _showing(overlays.draw_latency_tail, *LATENCIES),
+    "utilization": overlays.draw_utilization,
+    "recovery-curves": _showing(overlays.draw_repair_times, *REPAIR_TIMES),
+    "plugin-metrics": overlays.draw_plugin_metrics,
+}
+_METRICS: _Figures = {
+    "scaling": lambda variants, layout: scaling.draw(variants.folder, layout.width_in or COLUMN_IN),
+    "sweep": sweep_figure.draw,
+}
+#: These come first, and show all conditions.
+_MAIN_FIGURES = ("recovery", "disk-fill")
+
+
+def _draw_recovery(compared: comparison.Compared, layout: Layout) -> Drawing | Omitted:
+    return (condition_figures.draw_recovery if compared.conditions else OVERLAYS["recovery"])(compared, layout)
+
+
+def _name_condition(drawing: Drawing, compared: comparison.Compared) -> Drawing:
+    if compared.conditions and drawing.name not in _MAIN_FIGURES:
+        drawing.title += f" ({compared.condition})"
+    return drawing
+
+
+#: The figures of each kind of study, in the order in which they follow the main one.
+FIGURES: Mapping[str, _Figures] = {
+    "sweep": {**_METRICS, **OVERLAYS},
+    "compare": {
+        "pareto": comparison.draw_metric_pairs,
+        "detection": comparison.detection_of_variants,
+        **OVERLAYS,
+        "recovery": _draw_recovery,
+        "disk-fill": condition_figures.draw_disk_fill,
+    },
+}
+
+
+def draw_study(kind: str, folder: Path, width_in: float | None = None) -> Gallery:
+    """Draw every figure of a kind of study that has data."""
+    variants = comparison.Compared(folder)
+    names = sorted(FIGURES[kind], key=lambda name: name not in _MAIN_FIGURES)
+    drawn = {name: FIGURES[kind][name](variants, Layout(width_in)) for name in names}
+    return Gallery(
+        tuple(_name_condition(figure, variants) for figure in drawn.values() if isinstance(figure, Drawing)),
+        {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
+    )
+
+
+class StudyPlots(Plotter):
+    """The figures of a sweep or a comparison: ``results.plot("latency-cdf", width_in=3.3)``."""
+
+    def __init__(self, folder: Path) -> None:
+        super().__init__(FIGURES.get(kind_of(folder).name, {}))
+        self._variants = comparison.Compared(folder)
+
+    def _draw(
+        self,
+        name: str,
+        layout: Layout,
+        variants: Sequence[str] = (),
+        names: Mapping[str, str] | None = None,
+        condition: str | None = None,
+    ) -> Drawing:
+        if variants and name in self._figures and name not in (*OVERLAYS, *_MAIN_FIGURES):
+            raise ScenarioError(f"{name!r} shows all variants; these figures take a choice: {', '.join(OVERLAYS)}")
+        self._variants.chosen = as_list(variants)
+        self._variants.set_names(names or {})
+        self._variants.choose_condition(condition)
+        return _name_condition(draw_named(self._figures, name, self._variants, layout), self._variants)
+
+
+def no_figure_reason(folder: Path) -> str:
+    """Return why the folder of a sweep has no figure; empty if it has one, or is of another kind."""
+    is_bare = StudyFolder(folder).manifest.get("kind") == "sweep" and not any(folder.glob("figures/*"))
+    return drawn.reason if is_bare and isinstance(drawn := sweep_figure.draw(Variants(folder), Layout()), Omitted) else ""

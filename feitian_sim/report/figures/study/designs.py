@@ -1,0 +1,212 @@
+"""The figures of a table of designs: the recovery after each incident, and how power outages add to the yearly risk."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+import numpy as np
+from matplotlib.lines import Line2D
+from matplotlib.ticker import NullFormatter
+
+from feitian_sim.experiments.assessment.model import Missing, UnitLoss
+from feitian_sim.experiments.assessment.table import Column, DesignTable
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.phrases import join_words
+from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.report.data.series import Floats, Series
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, draw_named
+from feitian_sim.report.figures.drawing.gallery import Gallery
+from feitian_sim.report.figures.drawing.style import BASELINE_GREY, SeriesStyle, choose_styles, paper_style
+from feitian_sim.report.figures.drawing.units import Scale, amount, run_time
+from feitian_sim.report.plots import Plotter, as_list
+from feitian_sim.report.sections.design_rows import name_incident
+
+#: The axis of outages in a year ends at ten, and starts at a power of ten in this range.
+_LAST_POWER = 1
+_FIRST_POWERS = (-9, -3)
+_POINTS_PER_DECADE = 5
+_YEARLY_ROW = "design.yearly_loss_ratio"
+_OUTAGE_ROW = "design.outage_loss_ratio"
+_PLAIN = Scale(1.0, "")
+_CURVE_POINTS = 121
+_MARKERS_PER_LINE = 4
+
+
+class _Design(NamedTuple):
+    """A column, with its name in the legend and its line."""
+
+    name: str
+    style: SeriesStyle
+    column: Column
+
+
+def _list_designs(
+    table: DesignTable, chosen: Sequence[str] = (), names: Mapping[str, str] | None = None
+) -> list[_Design]:
+    """Return the designs that have results. Raises ScenarioError for an unknown label."""
+    names = names or {}
+    labels = [column.label for column in table.columns]
+    if unknown := [label for label in (*chosen, *names) if label not in labels]:
+        raise ScenarioError(f"there is no variant {unknown[0]!r} (variants: {'; '.join(labels)})")
+    styles = choose_styles([column.axes for column in table.columns])
+    return [
+        _Design(names.get(column.label, column.name), style, column)
+        for column, style in zip(table.columns, styles, strict=True)
+        if column.assessments and column.label in (chosen or labels)
+    ]
+
+
+def _draw_lines(panel: Panel, curves: Sequence[tuple[_Design, Series]]) -> None:
+    """Draw a line for each design. Their markers are staggered, so that lines that coincide stay visible."""
+    for number, (design, series) in enumerate(curves):
+        line = panel.line(design.name, series, design.style)
+        spacing = max(1, len(series.x) // _MARKERS_PER_LINE)
+        line.set_markevery((int(spacing * (number + 0.5) / len(curves)), spacing))
+    panel.entries.clear()
+
+
+def _add_legend(builder: FigureBuilder, designs: Sequence[_Design]) -> None:
+    for name, style, _ in designs:
+        builder.mark(name, Line2D([], [], color=style.colour, ls=style.dash, lw=style.width, marker=style.marker))
+
+
+def average_curves(losses: Sequence[UnitLoss]) -> Series:
+    """Return the missing bytes against the seconds since a loss, as the mean over the units that the losses stand for."""
+    losses = [loss for loss in losses if loss.weight] or losses
+    curves = [np.array(loss.curve, dtype=np.float64).T for loss in losses]
+    times_s = np.linspace(0.0, max(curve[0, -1] for curve in curves), _CURVE_POINTS)
+    missing_bytes = [np.interp(times_s, *curve) for curve in curves]
+    return Series(times_s, np.average(missing_bytes, axis=0, weights=[loss.weight or 1.0 for loss in losses]))
+
+
+def _collect_losses(column: Column) -> dict[str, list[UnitLoss]]:
+    """Return the losses of all layouts that have a curve, by incident."""
+    collected: dict[str, list[UnitLoss]] = {}
+    for assessment in column.assessments:
+        for incident, losses in ({} if isinstance(assessment.incidents, Missing) else assessment.incidents).items():
+            for loss in losses:
+                if loss.curve:
+                    collected.setdefault(incident, []).append(loss)
+    return collected
+
+
+def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
+    """Draw the data that awaits repair against the time since a loss, in a panel for each incident."""
+    curves: dict[str, list[tuple[_Design, Series]]] = {}
+    for design in designs:
+        for incident, losses in _collect_losses(design.column).items():
+            curves.setdefault(incident, []).append((design, average_curves(losses)))
+    if not curves:
+        return Omitted("no loss was simulated")
+    incidents = layout.select(list(curves))
+    builder = layout.create_builder(len(incidents), 1.9, columns=2 if len(incidents) == 4 else min(3, len(incidents)))
+    builder.label_break = " "
+    with paper_style():
+        for incident in incidents:
+            time_scale = run_time(max(series.x[-1] for _, series in curves[incident]))
+            byte_scale = amount(max(series.largest for _, series in curves[incident]))
+            panel = builder.panel(incident, time_scale, byte_scale, "missing data")
+            _draw_lines(panel, curves[incident])
+            panel.axes.set_title(f"loss of {name_incident(incident)}")
+            panel.axes.set_xlabel(f"time since the loss ({time_scale.unit})")
+            panel.axes.set_xlim(left=0)
+            panel.axes.set_ylim(bottom=0)
+        while builder.has_room:
+            builder.leave_empty()
+        _add_legend(builder, designs)
+    return builder.finish(
+        "recovery",
+        "Recovery after a loss",
+        "The bytes of the replicas or pieces that are missing, as the mean over the units of a level, without a "
+        "replacement. On a level with many units, it is the mean of typical ones, so the worst repair can end later: see "
+        "'Every simulated loss'. A line that ends above zero has not regained full redundancy.",
+    )
+
+
+def combine_chances(yearly_ratio: float, outage_ratio: float, outages_per_year: Floats) -> Floats:
+    """Return 1 - (1 - yearly)(1 - outage)^n for each number n of outages, without rounding small chances to 0."""
+    with np.errstate(divide="ignore"):
+        chances: Floats = -np.expm1(np.log1p(-yearly_ratio) + outages_per_year * np.log1p(-outage_ratio))
+    return chances
+
+
+def _get_chances(column: Column) -> tuple[float, float] | None:
+    """Return the chances for a year and an outage; None if one is unknown or both are 0, which no log axis shows."""
+    yearly, outage = (cell.value if (cell := column.cells.get(row)) else None for row in (_YEARLY_ROW, _OUTAGE_ROW))
+    if yearly is None or outage is None or not (yearly or outage):
+        return None
+    return yearly, outage
+
+
+def _choose_outage_counts(chances: Iterable[tuple[float, float]]) -> Floats:
+    """Return numbers of outages in a year. The first is so small that the lines show the risk without outages."""
+    negligible = min((0.1 * yearly / outage for yearly, outage in chances if yearly and outage), default=1.0)
+    first_power = int(np.clip(np.floor(np.log10(negligible)), *_FIRST_POWERS))
+    return 10.0 ** (
+        np.arange(first_power * _POINTS_PER_DECADE, _LAST_POWER * _POINTS_PER_DECADE + 1) / _POINTS_PER_DECADE
+    )
+
+
+def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
+    """Draw the chance of a loss in a year against the assumed number of power outages in it."""
+    known = [(design, pair) for design in designs if (pair := _get_chances(design.column))]
+    if not known:
+        return Omitted("no design has a chance of a loss both for a year and for a power outage")
+    counts = _choose_outage_counts(pair for _, pair in known)
+    curves = [(design, Series(counts, combine_chances(*pair, counts))) for design, pair in known]
+    (panel_name,) = layout.select(["as placed"])
+    builder = layout.create_builder(1, 2.2, columns=1)
+    builder.label_break = " "
+    chances = np.concatenate([series.y for _, series in curves])
+    drawn = [design for design, _ in known]
+    with paper_style():
+        _add_legend(builder, drawn)
+        panel = builder.panel(panel_name, _PLAIN, _PLAIN, "chance of a loss in a year")
+        _draw_lines(panel, curves)
+        panel.axes.set(xscale="log", xlim=(counts[0], counts[-1]))
+        builder.mark("one outage a year", panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7))
+        panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))
+        panel.axes.yaxis.set_minor_formatter(NullFormatter())
+        panel.axes.set(title=f"layout {panel_name}", xlabel="assumed power outages per year")
+    caption = (
+        "The table's chance for a year, combined with that for each of n outages: 1 - (1 - year)(1 - outage)^n. An "
+        f"outage destroys each machine with a chance of {format_quantity(table.assumptions.outage_loss_ratio, 'ratio')}. "
+        "Read it at your site's number of outages. Where a line is level, other failures decide. A design with rarer "
+        "losses usually has larger ones: see the table."
+    )
+    rows = (_YEARLY_ROW, _OUTAGE_ROW)
+    if bounded := [name for name, _, column in drawn if any(_is_lower_bound(column, row) for row in rows)]:
+        caption += f" Only a lower bound: {join_words(bounded)}."
+    if undrawn := [design.name for design in designs if design not in drawn]:
+        caption += f" Not drawn, since the chance is unknown or 0: {join_words(undrawn)}."
+    return builder.finish("outages", "Yearly chance of a loss against power outages", caption)
+
+
+def _is_lower_bound(column: Column, row: str) -> bool:
+    return row in column.cells and column.cells[row].is_lower_bound
+
+
+FIGURES = {"recovery": draw_recovery, "outages": draw_outages}
+
+
+def draw_designs(table: DesignTable, width_in: float | None = None) -> Gallery:
+    """Draw every figure that has data, at a width in inches or else at its own."""
+    drawn = {name: draw(table, _list_designs(table), Layout(width_in)) for name, draw in FIGURES.items()}
+    return Gallery(
+        tuple(figure for figure in drawn.values() if isinstance(figure, Drawing)),
+        {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
+    )
+
+
+class DesignPlots(Plotter):
+    """The figures of a table of designs: ``results.plot("outages", width_in=3.3)``."""
+
+    def __init__(self, table: DesignTable) -> None:
+        super().__init__(FIGURES)
+        self._table = table
+
+    def _draw(
+        self, name: str, layout: Layout, variants: Sequence[str] = (), names: Mapping[str, str] | None = None
+    ) -> Drawing:
+        return draw_named(self._figures, name, self._table, _list_designs(self._table, as_list(variants), names), layout)

@@ -1,0 +1,483 @@
+"""Figures that overlay the variants of a study, or a run and its baseline: curves over time, and distributions.
+
+A line is the mean over the runs of a variant, and its band the 95 % interval of that mean, as in the study's tables. A
+distribution is averaged percentile by percentile, so it passes through the p50 and p99 of the tables.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import wraps
+from textwrap import fill
+from typing import Literal, TypeVar
+
+import numpy as np
+from matplotlib.lines import Line2D
+
+from feitian_sim.experiments.studies.study import Point
+from feitian_sim.kernel.measures.metric import Column
+from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
+from feitian_sim.report.data.latency_samples import FAILURES_NOTE
+from feitian_sim.report.data.run_curves import PERCENTS, SHARES, Quantiles, RunCurves
+from feitian_sim.report.data.series import Floats, Series, average_steps, average_windows, mean_over_runs
+from feitian_sim.report.data.variants import SweepAxis, Variants
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, choose_styles, paper_style
+from feitian_sim.report.figures.drawing.time_axis import draw_marks, draw_time_axis, time_scale
+from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, latency, scale_of
+
+Curve = TypeVar("Curve")
+Figure = Callable[[Variants, Layout], Drawing | Omitted]
+
+_MARKERS = 6
+#: The length of a line of the label of a panel that is one of several.
+_LABEL_CHARACTERS = 18
+#: With more variants, the latency over time has only the p99.
+_MAX_VARIANTS_WITH_MEDIAN = 3
+_PER_S = Scale(1.0, "1/s")
+#: A key changes the offered load if it changes a load's throughput by this factor.
+_LOAD_RANGE = 1.2
+_NO_REQUESTS = Omitted("no load has several requests, of which one has ended")
+_REQUESTS_NOTE = " A request that failed or was dropped counts as no faster than any other."
+
+
+def with_few_variants(draw: Figure) -> Figure:
+    """Omit a figure, before any facts are read, if its lines would be indistinguishable."""
+
+    @wraps(draw)
+    def checked(variants: Variants, layout: Layout) -> Drawing | Omitted:
+        if (count := len(variants.shown)) > len(VARIANTS):
+            return Omitted(f"{count} variants are too many lines: choose up to {len(VARIANTS)} with plot(variants=...)")
+        return draw(variants, layout)
+
+    return checked
+
+
+def _collect(variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]) -> dict[str, dict[Point, list[Curve]]]:
+    """Return the curves that ``read`` finds in each run, by their name and variant."""
+    curves: dict[str, dict[Point, list[Curve]]] = {}
+    for point in variants.shown:
+        for run in variants.read_runs(point):
+            for name, curve in read(run).items():
+                curves.setdefault(name, {}).setdefault(point, []).append(curve)
+    return curves
+
+
+def _collect_loads(
+    variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]
+) -> dict[str, dict[Point, list[Curve]]]:
+    """The same as :func:`_collect`, for the loads that have requests."""
+    loads = {load for point in variants.shown for run in variants.read_runs(point) for load in run.loads}
+    return {load: curves for load, curves in sorted(_collect(variants, read).items()) if load in loads}
+
+
+def _start(variants: Variants, layout: Layout, names: Sequence[str]) -> tuple[FigureBuilder, list[str], str]:
+    """Return the builder, the panels to draw, and the end of the caption."""
+    chosen = layout.select(names)
+    builder = layout.create_builder(len(chosen), 2.1 if len(chosen) == 1 else 1.5)
+    builder.legend_title = variants.format_keys()
+    # Lines stay visible where all bands overlap.
+    builder.band_alpha = min(builder.band_alpha, 0.36 / len(variants.shown))
+    note = variants.describe_runs()
+    others = [name for name in names if name not in chosen]
+    return builder, chosen, note + (f" Not shown: {', '.join(others)}." if others else "")
+
+
+def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
+    """Keep a few markers, evenly spaced by ``positions``, and return their mask. ``turn`` in (0, 1) staggers them."""
+    targets = positions[0] + (positions[-1] - positions[0]) * (np.arange(_MARKERS) + turn) / _MARKERS
+    is_marked = np.isin(np.arange(len(positions)), np.abs(positions - targets[:, None]).argmin(axis=1))
+    line.set_markevery(is_marked.tolist())
+    return is_marked
+
+
+def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
+    """Fit an axis to the lines. Bands are cut off: those of a few runs can be many times as wide."""
+    values = values_s[values_s > 0] / (panel.x_scale if which == "x" else panel.y_scale).factor
+    if len(values) and values.max() > LOG_RANGE * values.min():
+        panel.set_logarithmic(which, values.min() / 1.3, values.max() * 1.3)
+    else:
+        panel.axes.set(**{f"{which}lim": (0, 1.1 * values.max(initial=0) or 1)})
+
+
+def _scale_durations(values_s: Floats) -> Scale:
+    low_s, high_s = np.min(values_s, where=values_s > 0, initial=np.max(values_s)), float(np.max(values_s))
+    return latency((low_s * high_s) ** 0.5) if high_s > LOG_RANGE * low_s else scale_of("s", high_s)
+
+
+# Curves over time
+
+
+@dataclass(frozen=True, slots=True)
+class _Span:
+    duration_s: float
+    warmup_s: float
+
+
+def _limit_to_whole(shares: Series) -> Series:
+    return shares if shares.high is None else replace(shares, high=np.minimum(shares.high, np.maximum(shares.y, 1.0)))
+
+
+#: The label of a panel, its base unit, and the step curves of each variant's runs.
+StepCurves = tuple[str, str, Mapping[Point, list[Series]]]
+
+
+def _find_span(variants: Variants) -> _Span:
+    firsts = [variants.read_runs(point)[0] for point in variants.shown]
+    return _Span(max(run.duration_s for run in firsts), min(run.warmup_s for run in firsts))
+
+
+def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale: Scale, label: str) -> Panel:
+    panel = builder.panel(name, time_scale(_find_span(variants)), scale, label)
+    if len(builder.heights_in) > 1:
+        text = f"{label} ({scale.unit})" if scale.unit else label
+        panel.axes.set_ylabel(fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False))
+    panel.min_named = 1 if variants.axes else 2
+    return panel
+
+
+def draw_step_panel(builder: FigureBuilder, variants: Variants, name: str, content: StepCurves) -> None:
+    """Add a panel with the mean curve of each variant."""
+    label, unit, curves = content
+    means = {point: average_steps(runs) for point, runs in curves.items()}
+    if unit == "ratio":
+        means = {point: _limit_to_whole(series) for point, series in means.items()}
+    largest = max(float(series.y.max()) for series in means.values())
+    scale = scale_of(unit, largest)
+    panel = _add_time_panel(builder, variants, name, scale, label)
+    for number, (point, series) in enumerate(means.items()):
+        line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
+        _space_markers(line, series.x, (number + 0.5) / len(means))
+    top = min(1.3 * largest, max(series.largest for series in means.values()))
+    if not scale.unit and largest >= 1e6:
+        # Matplotlib would put a factor above the axis, where the marks of triggers are.
+        panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
+    bottom = min(0.0, *(float(series.y.min()) for series in means.values()))
+    panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
+
+
+def finish_over_time(builder: FigureBuilder, variants: Variants, name: str, title: str, caption: str) -> Drawing:
+    """Add the time axis and the marks to a figure, and finish it."""
+    span, timeline = _find_span(variants), variants.timeline
+    with paper_style():
+        draw_time_axis(builder, span)
+        draw_marks(builder, timeline, 0.0, span.duration_s)
+    runs = [variants.read_runs(point) for point in variants.shown]
+    is_sampled = any(series.low is not None for own in runs if len(own) == 1 for series in own[0].byte_rates.values())
+    if is_sampled and name in ("throughput", "latency", "recovery"):
+        caption += " A load's band: the 95 % sampling error of its simulated requests."
+    if timeline.triggers and variants.axes:
+        caption += " Marks: the triggers that all variants have in run 0."
+    elif timeline.triggers and max(map(len, runs)) > 1:
+        caption += " Marks: run 0."
+    return builder.finish(name, title, caption)
+
+
+def _draw_over_time(
+    variants: Variants, layout: Layout, panels: Mapping[str, StepCurves], texts: tuple[str, str, str]
+) -> Drawing:
+    """Draw ``panels``. ``texts`` are the figure's name, title and caption."""
+    builder, names, note = _start(variants, layout, list(panels))
+    with paper_style():
+        for name in names:
+            draw_step_panel(builder, variants, name, panels[name])
+    name, title, caption = texts
+    return finish_over_time(builder, variants, name, title, caption + note)
+
+
+def collect_throughput(variants: Variants) -> dict[str, StepCurves]:
+    """Return the throughput of each load: bytes where it moves data in Pangu, and otherwise answered requests."""
+    moved = _collect_loads(variants, lambda run: run.byte_rates)
+    panels: dict[str, StepCurves] = {}
+    for load, answered in _collect_loads(variants, lambda run: run.request_rates).items():
+        has_bytes = any(series.largest for runs in moved.get(load, {}).values() for series in runs)
+        unit, curves = ("B/s", moved[load]) if has_bytes and moved[load].keys() == answered.keys() else ("1/s", answered)
+        panels[load] = (f"throughput of {load}", unit, curves)
+    return panels
+
+
+@with_few_variants
+def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The throughput of each load over time."""
+    if not (panels := collect_throughput(variants)):
+        return _NO_REQUESTS
+    caption = "Requests of each load that were answered per second; for a load of Pangu, the bytes that it moved."
+    return _draw_over_time(variants, layout, panels, ("throughput", "Throughput", caption))
+
+
+@with_few_variants
+def draw_latency(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The median and the p99 of each load's latency over time."""
+    if not (loads := _collect_loads(variants, lambda run: run.percentiles)):
+        return _NO_REQUESTS
+    builder, names, note = _start(variants, layout, list(loads))
+    with paper_style():
+        for load in names:
+            _draw_latency_panel(builder, variants, load, loads[load])
+    caption = (
+        "Percentiles of the latency of the requests that ended in each window. A triangle at the end: the oldest "
+        "request that had not ended, if it is older than a window."
+    )
+    return finish_over_time(builder, variants, "latency", "Latency", caption + FAILURES_NOTE + note)
+
+
+def _draw_latency_panel(
+    builder: FigureBuilder, variants: Variants, load: str, percentiles: Mapping[Point, list[dict[int, Series]]]
+) -> None:
+    percents = PERCENTS if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN else PERCENTS[-1:]
+    curves = {
+        (point, percent): average_windows([run[percent] for run in runs])
+        for point, runs in percentiles.items()
+        for percent in percents
+    }
+    open_s = max(run.oldest_open_s.get(load, 0.0) for point in percentiles for run in variants.read_runs(point))
+    values_s = np.concatenate([[open_s], *(series.y[np.isfinite(series.y)] for series in curves.values())])
+    panel = _add_time_panel(builder, variants, load, _scale_durations(values_s), f"latency of {load}")
+    for number, ((point, percent), series) in enumerate(curves.items()):
+        style = variants.get_style(point)
+        if len(percents) > 1:
+            style = replace(style, dash=SOLID if percent == 50 else DOTTED)
+        if not variants.axes and style.colour == BLUE:
+            # A dot shows a window between two idle ones.
+            style = replace(style, colour=BLUE if percent == 50 else VERMILLION, marker=".")
+        label = f"p{percent}, {variants.format_values(point)}" if len(variants.shown) > 1 else f"p{percent}"
+        line = panel.line(label, series, style)
+        if variants.axes:
+            _space_markers(line, series.x, (number + 0.5) / len(curves))
+    if open_s:
+        panel.open_mark("not ended", _find_span(variants).duration_s, open_s, VERMILLION)
+    _limit_durations(panel, "y", values_s)
+
+
+@with_few_variants
+def draw_recovery(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The chunks that miss replicas, over time."""
+    curves = _collect(variants, lambda run: run.missing).get("chunks", {})
+    if not any(series.largest for runs in curves.values() for series in runs):
+        return Omitted("no chunk was under-replicated in any sample")
+    caption = (
+        "Chunks that miss a replica, or stripes that miss a piece, on disks that work and can be reached, as sampled."
+    )
+    panels = {"chunks": ("under-replicated chunks", "", curves)}
+    return _draw_over_time(variants, layout, panels, ("recovery", "Recovery of each variant", caption))
+
+
+@with_few_variants
+def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The share of each resource of Fuxi that processes use, over time."""
+    panels = {
+        resource: (f"{resource.upper() if resource in ('cpu', 'gpu') else resource} utilisation", "ratio", curves)
+        for resource, curves in _collect(variants, lambda run: run.utilization).items()
+    }
+    caption = (
+        "Share of the resources of all machines, also of those that are down, that Fuxi's processes use (fuxi.usage)."
+    )
+    texts = "utilization", "Utilisation of each variant", caption
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no resource of Fuxi was requested")
+
+
+@with_few_variants
+def draw_job_transfers(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The input, shuffle and output rates of jobs over time (Dean and Ghemawat, OSDI 2004, figure 3)."""
+    panels = {
+        name: (name, "B/s", curves)
+        for name, curves in _collect(variants, lambda run: run.job_rates).items()
+        if any(series.largest for runs in curves.values() for series in runs)
+    }
+    caption = (
+        "Bytes per second that all jobs read from Pangu (input), fetch from earlier tasks (shuffle), and write to Pangu "
+        "(output, without replicas). The area under a line is the bytes moved, including those of reruns and backups."
+    )
+    texts = "job-transfers", "Transfer rates of jobs", caption
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no job has moved data")
+
+
+@with_few_variants
+def draw_plugin_metrics(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The values that plug-ins have recorded, over time."""
+    recorded = _collect(variants, lambda run: run.recorded)
+    panels = {name: (*describe_plugin_metric(name), curves) for name, curves in recorded.items()}
+    caption = (
+        "Mean of the values that plug-ins recorded in each window; it is 0 before the first, and holds until the next. "
+        "For a name that ends in _count, their sum so far."
+    )
+    texts = "plugin-metrics", "Metrics of plug-ins", caption
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no plug-in has recorded a metric")
+
+
+# Distributions
+
+
+def average_quantiles(runs: Sequence[Quantiles]) -> tuple[Series, Column]:
+    """Return the mean duration (y) at each share (x), and a mask of the lower bounds, which have no upper limit."""
+    series = mean_over_runs(SHARES, [run.values_s for run in runs])
+    is_bound = np.any([run.is_bound for run in runs], axis=0)
+    return series if series.high is None else replace(series, high=np.where(is_bound, np.nan, series.high)), is_bound
+
+
+def _trace_distribution(runs: Sequence[Quantiles], is_tail: bool) -> tuple[Series, Column]:
+    """Return a distribution's share (y) over its duration (x), without what never ended, and its lower bounds."""
+    series, is_bound = average_quantiles(runs)
+    kept = series.x <= 1 - np.mean([run.open_ratio for run in runs])
+    if is_tail:
+        kept &= (1 - SHARES) * min(run.count for run in runs) >= 1 - 1e-6
+    low, high = (None if limit is None else limit[kept] for limit in (series.low, series.high))
+    is_bound = is_bound[kept]
+    is_bound[-1] |= any(run.open_ratio for run in runs)
+    return Series(series.y[kept], np.round(1 - SHARES if is_tail else SHARES, 12)[kept], low, high), is_bound
+
+
+def _draw_distributions(
+    variants: Variants,
+    layout: Layout,
+    panels: Mapping[str, tuple[str, str, Mapping[Point, list[Quantiles]]]],
+    texts: tuple[str, str, str],
+    *,
+    is_tail: bool = False,
+) -> Drawing:
+    """Draw ``panels``, each the labels of x and y and samples. ``texts`` are the figure's name, title and caption."""
+    builder, names, note = _start(variants, layout, list(panels))
+    builder.label_break = " "
+    with paper_style():
+        for name in names:
+            x_label, y_label, samples = panels[name]
+            curves = {point: _trace_distribution(runs, is_tail) for point, runs in samples.items()}
+            # The slowest hundredth would squeeze the rest of a CDF.
+            values_s = np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
+            panel = builder.panel(name, _scale_durations(values_s), PERCENT, y_label)
+            panel.min_named = 1 if variants.axes else 2
+            for number, (point, (series, is_bound)) in enumerate(curves.items()):
+                line = panel.line(variants.format_values(point), series, variants.get_style(point), spread="x-band")
+                is_marked = _space_markers(line, np.log(series.y) if is_tail else series.y, (number + 0.5) / len(curves))
+                is_marked[-1] = True
+                panel.mark_bounds(line, is_bound & is_marked)
+            _limit_durations(panel, "x", values_s)
+            panel.axes.set_xlabel(f"{x_label} ({panel.x_scale.unit})")
+            if is_tail:
+                panel.set_logarithmic("y", min(10, *(70 * series.y[-1] for series, _ in curves.values())), 100)
+            else:
+                panel.axes.set_ylim(0, 100)
+    name, title, caption = texts
+    note += " Hollow: a lower bound. A line leaves out the share that failed or did not finish."
+    return builder.finish(name, title, caption + note)
+
+
+def _draw_latencies(variants: Variants, layout: Layout, is_tail: bool) -> Drawing | Omitted:
+    panels = {
+        load: (f"latency of {load}", "slower requests" if is_tail else "requests", samples)
+        for load, samples in _collect_loads(variants, lambda run: run.latencies).items()
+    }
+    name, title, caption = (
+        ("latency-tail", "Tail of the latency", "that took longer than a time; p99 is at 1 %.")
+        if is_tail
+        else ("latency-cdf", "Distribution of the latency", "that were answered within a time. The axis ends near p99.")
+    )
+    texts = name, title, f"Share of each load's requests after the warm-up {caption}{_REQUESTS_NOTE}"
+    return _draw_distributions(variants, layout, panels, texts, is_tail=is_tail) if panels else _NO_REQUESTS
+
+
+@with_few_variants
+def draw_latency_cdf(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The cumulative distribution of each load's latency."""
+    return _draw_latencies(variants, layout, is_tail=False)
+
+
+@with_few_variants
+def draw_latency_tail(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The complementary distribution of each load's latency, on a logarithmic axis."""
+    return _draw_latencies(variants, layout, is_tail=True)
+
+
+@with_few_variants
+def draw_completion(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The cumulative distribution of the completion time of jobs."""
+    samples = _collect(variants, lambda run: run.durations).get("fuxi.job_completion_s", {})
+    if all(run.count <= 1 for runs in samples.values() for run in runs):
+        return Omitted("no job was submitted, or no run has several after the warm-up")
+    caption = "Share of the jobs that finished within a time of their submission (fuxi.job_completion_s)."
+    panels = {"jobs": ("job completion time", "jobs", samples)}
+    return _draw_distributions(variants, layout, panels, ("completion", "Completion time of jobs", caption))
+
+
+@with_few_variants
+def draw_repair_times(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The cumulative distribution of the time from the detection of a lost replica to its repair."""
+    samples = _collect(variants, lambda run: run.durations).get("pangu.chunk_repair_after_detection_s", {})
+    if all(run.open_ratio == 1 for runs in samples.values() for run in runs):
+        return Omitted("nothing was repaired")
+    caption = (
+        "Share of the repairs that ended within a time (pangu.chunk_repair_after_detection_s). A replica that returns "
+        "with its server needs none."
+    )
+    panels = {"restored": ("time since the loss was detected", "repairs", samples)}
+    return _draw_distributions(variants, layout, panels, ("recovery-curves", "Recovery of lost replicas", caption))
+
+
+# Latency against throughput
+
+
+def draw_latency_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    """The p99 and the median latency of each load against its achieved throughput, along a key of the loads."""
+    axes = [axis for key, axis in variants.axes.items() if axis.numbers and key.startswith("load")]
+    reason = Omitted("no varied number changes the throughput of a load: vary its arrival rate or its clients")
+    if not axes:
+        return reason
+    along = max(axes, key=lambda axis: (axis.scale.unit.startswith("1/"), len(axis.values)))
+    lines = _group_along(variants, along)
+    if len(lines) > len(VARIANTS):
+        return Omitted(f"the other keys give {len(lines)} lines: choose up to {len(VARIANTS)} with plot(variants=...)")
+    samples, rates = (
+        _collect_loads(variants, lambda run: run.latencies),
+        _collect(variants, lambda run: run.achieved_per_s),
+    )
+    achieved = {load: {point: float(np.mean(runs)) for point, runs in rates.get(load, {}).items()} for load in samples}
+    loads = [load for load, means in achieved.items() if len(means) > 1]
+    changed = [load for load in loads if max(achieved[load].values()) > _LOAD_RANGE * min(achieved[load].values())]
+    # A saturated load keeps its throughput at any arrival rate.
+    loads = changed or (loads if along.scale.unit.startswith("1/") else [])
+    if not (panels := {f"{load} p{percent}": (load, percent) for load in loads for percent in (99, 50)}):
+        return reason
+    builder, names, note = _start(variants, layout, list(panels))
+    builder.legend_title = variants.format_keys(without=along.key)
+    settings = [{key: value for key, value in points[0].values if key != along.key} for points in lines.values()]
+    styles = dict(zip(lines, choose_styles(settings), strict=True))
+    with paper_style():
+        for name in names:
+            load, percent = panels[name]
+            share, curves = np.searchsorted(SHARES, percent / 100), {}
+            for label, points in lines.items():
+                if points := [point for point in points if point in achieved[load] and point in samples[load]]:
+                    x = np.array([achieved[load][point] for point in points])
+                    curves[label] = _trace_percentile(x, [samples[load][point] for point in points], int(share))
+            values_s = np.concatenate([series.y for series, _ in curves.values()])
+            panel = builder.panel(name, _PER_S, _scale_durations(values_s), f"p{percent} latency")
+            for label, (series, is_bound) in curves.items():
+                # No band: beyond saturation the throughput stays or falls, so a band would fold.
+                line = panel.line(label or name, series, styles[label], spread="whiskers")
+                panel.mark_bounds(line, is_bound)
+            _limit_durations(panel, "y", values_s)
+            panel.axes.set(
+                xlabel=f"throughput of {load} (requests/s)", xlim=(0, 1.05 * max(achieved[load].values()) or 1)
+            )
+    caption = f"Latency against the requests answered per second after the warm-up, at each value of {along.key}."
+    return builder.finish("latency-throughput", "Latency against throughput", caption + _REQUESTS_NOTE + note)
+
+
+def _group_along(variants: Variants, axis: SweepAxis) -> dict[str, list[Point]]:
+    """Return the variants in the order of ``axis``, by their other values."""
+    places = {point: axis.numbers[value] for point in variants.shown for key, value in point.values if key == axis.key}
+    lines: dict[str, list[Point]] = {}
+    for point in sorted(places, key=places.__getitem__):
+        lines.setdefault(variants.format_values(point, without=axis.key), []).append(point)
+    return lines
+
+
+def _trace_percentile(x: Floats, samples: Sequence[Sequence[Quantiles]], share: int) -> tuple[Series, Column]:
+    """Return the mean at the index ``share`` of each variant's runs, and a mask of the lower bounds."""
+    means = [average_quantiles(runs) for runs in samples]
+    y, low, high = (
+        np.array([np.nan if (column := getattr(mean, name)) is None else column[share] for mean, _ in means])
+        for name in ("y", "low", "high")
+    )
+    return Series(x, y, low, high), np.array([is_bound[share] for _, is_bound in means])

@@ -1,0 +1,14 @@
+"""Renders a report as a fragment of HTML, which takes its style from the notebook."""
+
+from __future__ import annotations
+
+from feitian_sim.report.build import attach_diagnostics
+from feitian_sim.report.formats.html import fill_template
+from feitian_sim.report.model import Priority, Report
+
+
+def format_cell(report: Report, footer: str) -> str:
+    """Return the sections of the screen without shortening them, their diagnostics, and a line of small print."""
+    sections = report.select(Priority.OPTIONAL)
+    diagnostics = attach_diagnostics(report, sections)
+    return fill_template("cell.html.j2", report=report, sections=sections, diagnostics=diagnostics, footer=footer)

@@ -1,0 +1,313 @@
+"""The sections that show a table of designs, in the reports of all commands that assess one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from feitian_sim.experiments.assessment.model import Missing, RepairOutcome, Risk, Room, UnitLoss
+from feitian_sim.experiments.assessment.rows import describe_consequence
+from feitian_sim.experiments.assessment.table import Column, DesignTable
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import capitalize, format_list, join_words
+from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row
+from feitian_sim.report.model import Priority, Row, Section, Table
+from feitian_sim.report.sections.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
+
+#: A smaller error is within the rounding of a chance to two digits.
+_VISIBLE_MARGIN_PERCENT = 5
+
+
+def describe_designs(table: DesignTable) -> list[Section]:
+    """Return the table with the rows that it has, what limits capacity, the assumptions, and the details.
+
+    The screen shows all of them whole, except for the details.
+    """
+    return [
+        tabulate_designs(table),
+        _tabulate_limits(table),
+        _tabulate_assumptions(table),
+        _tabulate_survival(table),
+        _tabulate_estimates(table),
+        _tabulate_losses(table),
+    ]
+
+
+def describe_dangers(table: DesignTable) -> list[str]:
+    """Return a sentence for each single loss that destroys data or is not repaired, the worst first."""
+    names: dict[tuple[RepairOutcome, str, str], dict[str, None]] = {}
+    for column in table.columns:
+        for incident, outcome in _find_worst_outcomes(column).items():
+            consequence = ""
+            if outcome is not RepairOutcome.LOST:
+                consequence = describe_consequence(outcome, _list_losses(column, incident))
+            names.setdefault((outcome, consequence, incident), {})[column.name] = None
+    # Incidents that affect the same designs in the same way share a sentence.
+    incidents: dict[tuple[str, tuple[str, ...]], list[str]] = {}
+    for outcome, consequence, incident in sorted(names, key=lambda key: list(RepairOutcome).index(key[0])):
+        incidents.setdefault((consequence, tuple(names[outcome, consequence, incident])), []).append(
+            name_incident(incident)
+        )
+    sentences = []
+    for (consequence, designs), losses in incidents.items():
+        loss = f"the loss of {join_words(losses, 'or')}"
+        clause = f"after {loss}, {consequence}" if consequence else f"{loss} destroys data"
+        sentences.append(f"With {join_words(designs)}, {clause}." if len(table.columns) > 1 else f"{capitalize(clause)}.")
+    return sentences
+
+
+def _find_worst_outcomes(column: Column) -> dict[str, RepairOutcome]:
+    """Return the incidents without a successful repair. A level counts even if none of its units was simulated."""
+    outcomes: dict[str, set[RepairOutcome]] = {}
+    for assessment in column.assessments:
+        for survival in () if isinstance(assessment.survival, Missing) else assessment.survival:
+            is_fatal = survival.tolerated == 0 and survival.unit_count > 1
+            outcomes.setdefault(survival.level, set()).update([RepairOutcome.LOST] if is_fatal else [])
+        for incident, losses in ({} if isinstance(assessment.incidents, Missing) else assessment.incidents).items():
+            outcomes.setdefault(incident, set()).update(loss.outcome for loss in losses)
+    return {
+        incident: RepairOutcome.find_worst(seen) for incident, seen in outcomes.items() if seen - {RepairOutcome.REPAIRED}
+    }
+
+
+def tabulate_designs(table: DesignTable) -> Table:
+    """Return the table itself: a column for each design, and a legend of its marks and missing values."""
+    rows = list_rows(table)
+    return Table(
+        columns=["", *(column.name if len(table.columns) > 1 else "" for column in table.columns)],
+        rows=rows,
+        numeric=range(1, len(table.columns) + 1),
+        legend=" ".join(_list_legend(table, rows)),
+        priority=Priority.ANSWER,
+        has_whole_labels=True,
+    )
+
+
+def _list_legend(table: DesignTable, rows: Sequence[Row]) -> Iterator[str]:
+    texts = [cell for row in rows for cell in row.cells[1:]]
+    if (layout_count := max(len(column.assessments) for column in table.columns)) > 1:
+        ends = ", or with its ends in brackets" * any("(" in text for text in texts)
+        yield f"Means of {layout_count} layouts, ± their 95 % interval{ends}."
+    if any(text.startswith((">", "≥")) for text in texts):
+        yield "> marks a lower bound."
+    if any(text.endswith(MISPLACED_MARK) for text in texts):
+        yield f"{MISPLACED_MARK} marks a repair that breaks the placement rule."
+    for column in table.columns:
+        if column.rejection_reason:
+            yield f"{column.name} is rejected: {column.rejection_reason.rstrip('.')}."
+    names: dict[str, dict[str, None]] = {}
+    for definition in table.rows:
+        for column, cell in zip(table.columns, get_cells(table, definition.name), strict=True):
+            if cell.reason and cell.outcome is None:
+                names.setdefault(cell.reason, {})[column.name] = None
+    for reason, designs in names.items():
+        yield f"{capitalize(reason)}." if len(designs) == len(table.columns) else f"{', '.join(designs)}: {reason}."
+
+
+def _tabulate_lines(title: str, lines: Iterable[tuple[str, str]]) -> Table:
+    """Return labelled lines that the screen always shows, below the table."""
+    rows = [Row(line) for line in lines]
+    return Table(title=title, columns=("", ""), rows=rows, is_whole=True)
+
+
+def _tabulate_limits(table: DesignTable) -> Table:
+    from feitian_sim.experiments.assessment.room import describe_limit
+
+    rooms = {column.name: column.assessments[0].room for column in table.columns if column.assessments}
+    lines = {
+        name: describe_limit(room, table.assumptions)
+        for name, room in rooms.items()
+        if _has_row(table, "design.usable_bytes")
+    }
+    for name in lines:
+        if isinstance(room := rooms[name], Room) and room.stored_bytes > room.usable_bytes:
+            stored, usable = format_row([room.stored_bytes, room.usable_bytes], "B")
+            lines[name] += f"; today's {stored} exceed the usable {usable}"
+    is_of_several = any(len(column.assessments) > 1 for column in table.columns)
+    return _tabulate_lines("What limits capacity" + ", in the first layout" * is_of_several, lines.items())
+
+
+def _has_row(table: DesignTable, *prefixes: str) -> bool:
+    return any(definition.name.startswith(prefixes) for definition in table.rows)
+
+
+def _describe_quorums(table: DesignTable) -> str:
+    """Return the quorums that stop service before data is lost, with what stops at the same time; "" if none does."""
+    operations = ("reads", "writes")
+    limits = [
+        (column.name, limit)
+        for column in table.columns
+        for assessment in column.assessments
+        for level in (() if isinstance(assessment.survival, Missing) else assessment.survival)
+        if level.tolerated_available < level.tolerated and set(level.limited_by).difference(operations)
+        for limit in level.limited_by
+    ]
+    if not limits:
+        return ""
+    designs, stopped = (list(dict.fromkeys(names)) for names in zip(*limits, strict=True))
+    scope = f"with {join_words(designs)}, " * (len(designs) < len(table.columns))
+    roles = join_words([name for name in stopped if name not in operations], "or")
+    also = "".join(f" It can also stop {name}." for name in stopped if name in operations)
+    return capitalize(f"{scope}one more failure can end the quorum of {roles}, as the scenario places the servers.{also}")
+
+
+def _describe_data(table: DesignTable) -> str:
+    """Return how much the designs hold and how full they are; "" if they have the same data and raw capacity.
+
+    Repair times and risks follow the data, not the size of the disks.
+    """
+    first_rooms = {column.name: column.assessments[0].room for column in table.columns if column.assessments}
+    rooms = {name: room for name, room in first_rooms.items() if isinstance(room, Room)}
+    amounts = format_row([room.stored_bytes for room in rooms.values()], "B")
+    fills = [format_quantity(room.fill_ratio, "ratio") for room in rooms.values()]
+    if len(set(amounts)) > 1:
+        held = (f"{amount} with {name} ({fill} full)" for name, amount, fill in zip(rooms, amounts, fills, strict=True))
+        return f"The designs hold different data: {'; '.join(held)}."
+    if len({room.raw_bytes for room in rooms.values()}) < 2:
+        return ""
+    filled = "; ".join(f"{fill} with {name}" for name, fill in zip(rooms, fills, strict=True))
+    return (
+        f"Repairs and losses are for the same data, which fills the disks to {filled}. "
+        f"For equally full disks, add --set pangu.dataset.fill={fills[0].replace(' ', '')}"
+    )
+
+
+def _describe_sampling_error(risks: Iterable[Risk | Missing]) -> str:
+    """Return a sentence, after a space, with the widest margin of some chances; "" if two digits would hide it."""
+    chances = [risk.chance for risk in risks if isinstance(risk, Risk) and risk.chance.value]
+    margins = (max(chance.high - chance.value, chance.value - chance.low) / chance.value for chance in chances)
+    margin_percent = 100 * max(margins, default=0.0)
+    return f" Sampling error: up to {margin_percent:.0f} %." if margin_percent >= _VISIBLE_MARGIN_PERCENT else ""
+
+
+def _tabulate_assumptions(table: DesignTable) -> Table:
+    assumptions = table.assumptions
+    lines = {}
+    if _has_row(table, "design.tolerated_available_") and (limit := _describe_quorums(table)):
+        lines["service"] = limit
+    if _has_row(table, "design.usable_bytes", "design.usd_per_tb_year"):
+        lines["usable"] = f"No disk is over {format_quantity(assumptions.fill_limit, 'ratio')} full" + (
+            f", even after any one {name_level(assumptions.reserved_level)}"
+            f"{' or smaller unit' * (assumptions.reserved_level != 'disk')} is rebuilt."
+            if assumptions.reserved_level
+            else ". No room is reserved, because no loss can be rebuilt."
+        )
+        today = next((assessment.room for assessment in table.columns[0].assessments), None)
+        if isinstance(today, Room):
+            lines["usable"] += f" Today's data is {format_quantity(today.stored_bytes, 'B')}."
+    if data := _describe_data(table):
+        lines["data"] = data
+    if _has_row(table, "design.usd_per_"):
+        lines["cost"] = "Machines, disks and power, at the prices of cluster.costs."
+    # With several layouts, the cells have intervals.
+    sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]
+    if _has_row(table, "design.yearly_"):
+        source = "From the scenario" if assumptions.has_stated_faults else "Defaults, as the scenario has no fault rates"
+        lines["yearly"] = f"{source}: {'; '.join(assumptions.faults)}."
+        lines["yearly"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
+    if _has_row(table, "design.outage_"):
+        lines["outage"] = (
+            f"Each machine is lost with a chance of {format_quantity(assumptions.outage_loss_ratio, 'ratio')}. "
+            "The row is per outage, not per year."
+        )
+        lines["outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
+    return _tabulate_lines("Assumptions", lines.items())
+
+
+def _group_rows(table: DesignTable, rows_by_design: Iterable[Sequence[Row]]) -> list[Row]:
+    """Return the rows of all designs, each under the name of its design if there are several."""
+    grouped: list[Row] = []
+    for column, rows in zip(table.columns, rows_by_design, strict=True):
+        grouped += [Row([column.name]), *rows] if rows and len(table.columns) > 1 else rows
+    return grouped
+
+
+def _tabulate_survival(table: DesignTable) -> Table:
+    def list_levels(column: Column) -> list[Row]:
+        levels = column.assessments[0].survival if column.assessments else ()
+        return [
+            Row(
+                [
+                    name_level(level.level),
+                    *map(format_number, (level.unit_count, level.tolerated, level.tolerated_available)),
+                    format_quantity(level.lost_ratio, "ratio"),
+                    format_list(level.limited_by),
+                ]
+            )
+            for level in (() if isinstance(levels, Missing) else levels)
+        ]
+
+    return Table(
+        title="Failure domains",
+        columns=("", "number", "data survives", "service survives", "data lost with one", "one more failure stops"),
+        rows=_group_rows(table, map(list_levels, table.columns)),
+        numeric=range(1, 5),
+        priority=Priority.DETAIL,
+    )
+
+
+def _tabulate_estimates(table: DesignTable) -> Table:
+    def list_risks(column: Column) -> list[Row]:
+        rows = []
+        for assessment in column.assessments[:1]:
+            risks = {
+                "a year": assessment.yearly,
+                "an outage": assessment.outage,
+            }
+            for label, risk in risks.items():
+                if isinstance(risk, Risk):
+                    chance = risk.chance
+                    cells = [f"{chance.value:.2g}", f"{chance.low:.2g} to {chance.high:.2g}", risk.left_out]
+                    rows.append(Row([label, *cells]))
+        return rows
+
+    rows = _group_rows(table, map(list_risks, table.columns))
+    column_count = 4 if any(row.cells[3:] and row.cells[3] for row in rows) else 3
+    return Table(
+        title="Chances of a loss, with their sampling error",
+        columns=("", "chance", "95 % interval", "left out")[:column_count],
+        rows=[Row(row.cells[:column_count]) for row in rows],
+        numeric=(1, 2),
+        legend="Of each design's first layout.",
+        priority=Priority.DETAIL,
+    )
+
+
+def _list_losses(column: Column, incident: str | None = None) -> list[UnitLoss]:
+    return [
+        loss
+        for assessment in column.assessments
+        if not isinstance(assessment.incidents, Missing)
+        for name, losses in assessment.incidents.items()
+        if incident in (None, name)
+        for loss in losses
+    ]
+
+
+def _format_losses(losses: Sequence[UnitLoss]) -> list[Row]:
+    is_ended = [loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) for loss in losses]
+    at_risk = [loss.at_risk_s if ended else AtLeast(loss.at_risk_s) for loss, ended in zip(losses, is_ended, strict=True)]
+    columns = (
+        [f"{name_level(loss.level)} {loss.unit}" for loss in losses],
+        [format_number(loss.weight) for loss in losses],
+        [str(loss.outcome) for loss in losses],
+        format_row(at_risk, "s"),
+        format_row([loss.last_copy_s for loss in losses], "s"),
+        format_row([loss.rebuilt_bytes for loss in losses], "B"),
+        [f"{loss.fullest_disk}: {format_quantity(loss.fullest_ratio, 'ratio')}" for loss in losses],
+    )
+    return [Row(cells) for cells in zip(*columns, strict=True)]
+
+
+def _tabulate_losses(table: DesignTable) -> Table:
+    layout_count = max(len(column.assessments) for column in table.columns)
+    return Table(
+        title="Every simulated loss",
+        columns=("lost", "weight", "repaired", "at risk", "last copy", "rebuilt", "fullest disk"),
+        rows=_group_rows(table, (_format_losses(_list_losses(column)) for column in table.columns)),
+        numeric=range(1, 7),
+        legend=(
+            "The weight is the number of units that a loss stands for in the mean; 0 marks a candidate for the worst."
+            + f" The {counted(layout_count, 'layout')} follow one another." * (layout_count > 1)
+        ),
+        priority=Priority.DETAIL,
+    )
