@@ -22,8 +22,8 @@ from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import build_report
 from feitian_sim.report.commands.durability import tabulate_estimates
 from feitian_sim.report.formats.notebook import format_cell
-from feitian_sim.report.formats.terminal import ESCAPES, format_screen
-from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.formats.terminal import ESCAPES, format_screen, format_summary
+from feitian_sim.report.model import Report, Row, Table, Text
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -68,8 +68,8 @@ class _Study(Displayed, reader.StudyFolder):
 
     @property
     def answer(self) -> str:
-        """The answer in a few sentences, one per line."""
-        return self._report.answer
+        """The summary as text, as the command prints it."""
+        return format_summary(self._report)
 
 
 class _Plotted(_Study):
@@ -236,7 +236,7 @@ class DurabilityResults(_Study):
     def table(self) -> pd.DataFrame:
         """The table that ``feitian durability --all`` prints, as text: a row per metric and a column per variant."""
         table = tabulate_estimates(self.document)
-        return pd.DataFrame([row.cells for row in table.rows], columns=list(table.columns)).set_index("")
+        return pd.DataFrame([row.cells for row in table.value_rows], columns=list(table.columns)).set_index("")
 
     @property
     def reached_by(self) -> list[str]:
@@ -368,8 +368,8 @@ def _build_table_report(title: str, answer: str, table: pd.DataFrame, notes: lis
     return Report(
         title=title,
         sections=[
-            Text(sentences=answer.splitlines(), priority=Priority.ANSWER),
-            Table(columns=list(table.columns), rows=rows, priority=Priority.ANSWER),
+            Text(sentences=answer.splitlines(), is_summary=True),
+            Table(columns=list(table.columns), rows=rows, is_summary=True),
             Text(sentences=notes),
         ],
     )

@@ -261,20 +261,20 @@ def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
     if as_json:
         print_json((done.as_json() if done is not None else {}) | _document(found))
     else:
-        lines = _print_rollout(found, source)
+        _print_rollout(found, source)
         if done is not None:
-            _print_run(done.directory, used_lines=lines)
+            _print_run(done.directory)
     return ExitCode.DONE if done is None or done.outcome == "met" else ExitCode.FAILED
 
 
-def _print_run(directory: Path, used_lines: int) -> None:
-    """Print the report of the run on the rest of the screen."""
+def _print_run(directory: Path) -> None:
+    """Print the report of the run."""
     from feitian_sim.report.build import build_report
     from feitian_sim.report.formats.terminal import format_footer, format_screen
 
     report = build_report(directory)
     page = directory / "report.html"
-    click.echo(f"\n{format_screen(report, used_lines=used_lines + 1)}")
+    click.echo(f"\n{format_screen(report)}")
     click.echo(format_footer(report, shown_path(directory), shown_path(page) if page.is_file() else None))
 
 

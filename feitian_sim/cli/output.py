@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import json
+import os
 import shutil
 import sys
 from collections.abc import Sequence
@@ -25,11 +26,12 @@ def print_json(document: object) -> None:
 
 
 def print_report(report: Report, *, everything: bool = False) -> None:
-    """Print a report without its footer: one screen, or else ``everything``."""
+    """Print a report without its footer: with ``everything``, also its details."""
     from feitian_sim.report.formats.terminal import WIDTH, format_screen
 
     width = min(WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
-    click.echo(format_screen(report, width=width, everything=everything))
+    is_coloured = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
+    click.echo(format_screen(report, width=width, everything=everything, is_coloured=is_coloured))
 
 
 def shown_path(path: Path) -> str:

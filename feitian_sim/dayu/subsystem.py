@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, SOURCE_ROLE
 from feitian_sim.runtime.health import inspect_log
 from feitian_sim.runtime.subsystem import Layout, Subsystem, every_server, one_per_rack, quorum_choice
+from feitian_sim.runtime.summary import SummaryRow, if_positive
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import DayuConfig
@@ -23,6 +24,12 @@ DAYU = Subsystem(
     administered=True,
     description="The deployment system: it installs and upgrades all others.",
     title="Dayu (deployment)",
+    summary=(
+        SummaryRow("dayu.rollout_s.max", "Rollout time"),
+        SummaryRow("dayu.completed_count", "Rollouts completed", if_positive=("dayu.rollout_s.count",)),
+        if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
+        if_positive("dayu.bad_version_machines_count", "Machines with a bad version"),
+    ),
     build="feitian_sim.dayu.wiring:DayuCell",
     invariants="feitian_sim.dayu.invariants:invariants",
     roles={

@@ -17,6 +17,7 @@ from feitian_sim.runtime.subsystem import (
     one_per_rack,
     resolved,
 )
+from feitian_sim.runtime.summary import SummaryRow
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi.config import FuxiConfig
@@ -51,6 +52,16 @@ FUXI = Subsystem(
     lint="feitian_sim.fuxi.lint:ERRORS",
     warnings="feitian_sim.fuxi.lint:WARNINGS",
     title="Fuxi (scheduler)",
+    summary=(
+        SummaryRow("fuxi.job_completion_s.mean", "Mean job completion time"),
+        SummaryRow(
+            "fuxi.jobs_failed_count",
+            "Jobs failed",
+            if_positive=("fuxi.job_completion_s.count", "fuxi.job_completion_s.open", "fuxi.jobs_failed_count"),
+        ),
+        SummaryRow("fuxi.failover_s.max", "Master failover time"),
+        SummaryRow("fuxi.partition_pause_s.max", "Longest partition outage"),
+    ),
     build=_build,
     invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),

@@ -37,6 +37,7 @@ from feitian_sim.runtime.subsystem import (
     quorum_choice,
     resolved,
 )
+from feitian_sim.runtime.summary import SummaryRow, if_positive, loss
 from feitian_sim.workloads.metrics import TRACE_METRICS
 
 if TYPE_CHECKING:
@@ -59,6 +60,14 @@ PANGU = Subsystem(
     lint="feitian_sim.pangu.lint.rules:ERRORS",
     warnings="feitian_sim.pangu.lint.rules:WARNINGS",
     title="Pangu (storage)",
+    summary=(
+        loss("pangu.chunks_lost", "Chunks lost"),
+        if_positive("pangu.time_at_risk_s", "Time degraded"),
+        if_positive("pangu.read_bytes_per_s", "Read throughput"),
+        if_positive("pangu.write_bytes_per_s", "Write throughput"),
+        SummaryRow("pangu.drain_s.max", "Drain time"),
+        if_positive("pangu.balancing_s", "Rebalancing time"),
+    ),
     build=_build,
     invariants="feitian_sim.pangu.invariants:invariants",
     needs=("nuwa",),

@@ -48,9 +48,7 @@ def build_report(folder: Path) -> Report:
     """Return the report of a results folder. Raises EnvironmentFailure if it is unfinished or damaged."""
     report: Report = resolve_name(kind_of(check_tree(folder)).report)(folder)
     results = StudyFolder(folder)
-    evidence = describe_evidence(
-        list_metrics(report.select(Priority.OPTIONAL)), Setup(**results.manifest.get("setup", {}))
-    )
+    evidence = describe_evidence(list_metrics(report.select(Priority.SHOWN)), Setup(**results.manifest.get("setup", {})))
     return replace(
         report,
         sections=[*report.sections, evidence, *_describe_provenance(results)],

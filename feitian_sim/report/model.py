@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from enum import IntEnum
+from enum import IntEnum, StrEnum
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Literal
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
@@ -16,16 +17,12 @@ if TYPE_CHECKING:
 class Priority(IntEnum):
     """Where a section appears. The page has all sections."""
 
-    #: At the top of the page, and always whole on the screen.
-    ANSWER = 0
-    #: Always on the screen, where a long table loses its last rows.
-    MAIN = 1
-    #: On the screen if it fits whole. Earlier sections go first.
-    OPTIONAL = 2
+    #: Always on the screen, whole.
+    SHOWN = 0
     #: On the screen only with ``--all``, and folded on the page.
-    DETAIL = 3
+    DETAIL = 1
     #: Only on the page, folded.
-    APPENDIX = 4
+    APPENDIX = 2
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -33,8 +30,10 @@ class Text:
     """Sentences, each of which starts a line."""
 
     sentences: Sequence[str]
-    priority: Priority = Priority.MAIN
-    #: A heading on the page. A folded section needs one.
+    priority: Priority = Priority.SHOWN
+    #: Whether it belongs to the summary, with which a report opens.
+    is_summary: bool = False
+    #: A heading. A folded section needs one.
     title: str = ""
     #: Stands before the first sentence.
     verdict: Literal["", "PASS", "FAILED"] = ""
@@ -42,13 +41,52 @@ class Text:
     metrics: Sequence[str] = ()
 
 
+class Mark(StrEnum):
+    """What sets a cell apart from the others. Every format shows the best and the failing cells also without colour."""
+
+    #: The best value of its row.
+    BEST = "best"
+    #: A value that misses an expectation, a requirement or a limit.
+    FAILING = "failing"
+    #: A value that is the same in all variants.
+    DIM = "dim"
+
+
+#: What stands before the text of a marked cell.
+SYMBOLS = MappingProxyType({Mark.BEST: "*", Mark.FAILING: "\N{BALLOT X}"})
+
+
+@dataclass(frozen=True, slots=True)
+class Cell:
+    """A formatted value, and its mark if it has one."""
+
+    text: str
+    mark: Mark | None = None
+
+    def __str__(self) -> str:
+        if self.mark is None or self.mark not in SYMBOLS:
+            return self.text
+        return f"{SYMBOLS[self.mark]} {self.text}"
+
+
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A row of a table. A row with a single cell in a wider table is the heading of the rows below it."""
+    """A row of a table. A string is a cell without a mark."""
 
-    cells: Sequence[str]
+    cells: Sequence[str | Cell]
     #: The names of the values that it states.
     metrics: Sequence[str] = ()
+
+    def list_cells(self) -> list[Cell]:
+        """Return every cell as a :class:`Cell`."""
+        return [cell if isinstance(cell, Cell) else Cell(cell) for cell in self.cells]
+
+
+@dataclass(frozen=True, slots=True)
+class Heading:
+    """The heading of the rows of a table that follow it, up to the next heading."""
+
+    text: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -57,29 +95,30 @@ class Table:
 
     #: The header, which is left out if all of it is empty.
     columns: Sequence[str]
-    rows: Sequence[Row]
+    rows: Sequence[Row | Heading]
     #: The indices of the columns with numbers, which are aligned to the right and never wrapped.
     numeric: Sequence[int] = ()
-    priority: Priority = Priority.MAIN
+    priority: Priority = Priority.SHOWN
+    #: Whether it belongs to the summary, with which a report opens.
+    is_summary: bool = False
     #: A line above the table, and one below it.
     title: str = ""
     legend: str = ""
     #: On the screen: whether it is indented even without a title, and whether no blank line comes before it.
     is_indented: bool = False
     is_continuation: bool = False
-    #: Whether the screen must keep all its rows, at the cost of other sections.
-    is_whole: bool = False
     #: Whether the screen splits a wide table into parts rather than wrap its first column.
     has_whole_labels: bool = False
 
     @property
+    def value_rows(self) -> list[Row]:
+        """Its rows without the headings."""
+        return [row for row in self.rows if isinstance(row, Row)]
+
+    @property
     def metrics(self) -> list[str]:
         """The names of the values in its rows."""
-        return [name for row in self.rows for name in row.metrics]
-
-    def is_heading(self, row: Row) -> bool:
-        """Return whether a row is the heading of those below it."""
-        return len(row.cells) == 1 < len(self.columns)
+        return [name for row in self.value_rows for name in row.metrics]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,6 +128,7 @@ class Listing:
     title: str
     text: str
     priority: Priority = Priority.APPENDIX
+    is_summary: bool = False
     metrics: Sequence[str] = ()
 
 
@@ -108,6 +148,8 @@ class Report:
     """The results of a study of any kind, in reading order."""
 
     title: str
+    #: What was simulated, such as ``5 racks x 4 machines, 200 s, seed 42, explicit model``. It follows the title.
+    conditions: str = ""
     question: str = ""
     sections: Sequence[Section]
     #: Draws the figures, the main one first, at a width in inches or else their own. Only this imports matplotlib.
@@ -118,10 +160,9 @@ class Report:
     diagnostics: Sequence[Diagnostic] = ()
 
     @property
-    def answer(self) -> str:
-        """The sentences of the answer, one on each line."""
-        texts = (section for section in self.select(Priority.ANSWER) if isinstance(section, Text))
-        return "\n".join(f"{text.verdict}: " * bool(text.verdict) + "\n".join(text.sentences) for text in texts)
+    def summary(self) -> list[Section]:
+        """The sections of the summary that have any content."""
+        return [section for section in self.select(Priority.SHOWN) if section.is_summary]
 
     def select(self, max_priority: Priority) -> list[Section]:
         """Return the sections up to a priority that have any content."""

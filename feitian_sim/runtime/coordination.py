@@ -18,6 +18,7 @@ from feitian_sim.runtime.health import diagnose_loss, inspect_log
 from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, log_window, one_per_rack, quorum_choice
+from feitian_sim.runtime.summary import SummaryRow, if_positive, loss
 
 if TYPE_CHECKING:
     from feitian_sim.nuwa.wiring import NuwaCell
@@ -112,6 +113,12 @@ NUWA = Subsystem(
     config=NuwaConfig,
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
     title="Nuwa (coordination)",
+    summary=(
+        if_positive("replog.elections_count", "Paxos leader changes"),
+        SummaryRow("replog.leaderless_s.max", "Longest time without a Paxos leader"),
+        loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
+        if_positive("nuwa.locks_lost_count", "Locks lost"),
+    ),
     build=build,
     invariants="feitian_sim.nuwa.invariants:invariants",
     roles={ROLE: one_per_rack("servers", place=1, has_first_leader=True)},

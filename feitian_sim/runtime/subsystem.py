@@ -18,6 +18,7 @@ from pydantic import BaseModel
 from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.hardware.server_placement import place_leader_first, spread_over_racks
 from feitian_sim.kernel.measures.metric import Metric
+from feitian_sim.runtime.summary import SummaryRow
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
@@ -228,6 +229,8 @@ class Subsystem:
     #: Roles whose servers keep a replicated log: quorums of them must run. See :func:`quorum_choice`.
     quorums: tuple[str, ...] = ()
     metrics: Lazy[tuple[Metric, ...]] = Lazy(())
+    #: Its rows of the summary, in the order in which they are printed.
+    summary: tuple[SummaryRow, ...] = ()
     #: The types of its pools and caps (:func:`feitian_sim.hardware.resources.open_meter`), the innermost first. Each
     #: gets a metric of utilisation, ``hardware.busiest_NAME_ratio``, and can be named as the limit of a load.
     resources: tuple[ResourceType, ...] = ()

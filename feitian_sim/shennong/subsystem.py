@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.runtime.subsystem import Choice, ComponentKind, LoadKind, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
 
 SHENNONG = Subsystem(
@@ -12,6 +13,12 @@ SHENNONG = Subsystem(
     lint="feitian_sim.shennong.lint:ERRORS",
     warnings="feitian_sim.shennong.lint:WARNINGS",
     title="Shennong (monitoring)",
+    summary=(
+        SummaryRow("shennong.alarms_count", "Alarms fired"),
+        SummaryRow("shennong.recall_ratio", "Faults detected"),
+        SummaryRow("shennong.detect_s.p50", "Median time to detect"),
+        if_positive("shennong.false_alarms_per_machine_day", "False alarms per machine-day"),
+    ),
     build="feitian_sim.shennong.wiring:ShennongCell",
     invariants="feitian_sim.shennong.invariants:invariants",
     needs=("nuwa",),

@@ -98,7 +98,7 @@ def test_the_screen_divides_the_first_load_and_the_page_all() -> None:
     (web,) = answer.loads
     job = replace(web, name="etl", total=web.segments[1], noun="job")
     first, totals, text, second = describe_loads(replace(answer, loads=(job, web, replace(web, name="api"))), " in run 0")
-    assert (first.title, first.priority) == ('Load "web" in run 0:', Priority.MAIN)
+    assert (first.title, first.priority) == ('Load "web" in run 0:', Priority.SHOWN)
     assert (second.title, second.priority) == ('Load "api" in run 0:', Priority.DETAIL)
     assert [row.cells[0] for row in totals.rows] == ["api"]
     assert text.sentences == ['The job of load "etl" took 7 s in run 0.']
@@ -207,7 +207,7 @@ def test_alarm_rules_open_with_what_they_noticed(values: dict[str, float], sente
 
 def test_a_full_screen_keeps_every_segment() -> None:
     answer = _build_two_failovers()
-    opening = Text(sentences=["A long answer."] * 20, priority=Priority.ANSWER)
+    opening = Text(sentences=["A long answer."] * 20, is_summary=True)
     screen = format_screen(Report(title="", sections=[opening, *describe_timeline(answer), *describe_loads(answer)]))
     assert "More results with --all." in screen
     assert "0.303 %" in screen

@@ -22,7 +22,7 @@ from feitian_sim.report.model import Link, Priority, Report, Row, Table, Text
 from feitian_sim.report.render import report as write_page
 from feitian_sim.report.sections.evidence import describe_evidence
 
-ANSWER = Text(sentences=["It takes <b>42</b> s."], priority=Priority.ANSWER)
+ANSWER = Text(sentences=["It takes <b>42</b> s."], is_summary=True)
 
 
 def draw_table(draws: random.Random, priority: Priority) -> Table:
@@ -42,7 +42,7 @@ def draw_table(draws: random.Random, priority: Priority) -> Table:
 @pytest.mark.parametrize("seed", range(6))
 def test_a_screen_fits_and_keeps_the_answer_and_the_worst_news(seed):
     draws = random.Random(seed)
-    tables = [draw_table(draws, priority) for priority in (Priority.MAIN, Priority.OPTIONAL, Priority.MAIN)]
+    tables = [draw_table(draws, priority) for priority in (Priority.SHOWN, Priority.SHOWN, Priority.SHOWN)]
     notes = [Diagnostic(code="note", severity=Severity.NOTE, message="note " * 20)] * 6
     loss = Diagnostic(code="loss", severity=Severity.DEGRADED, message="Data was lost.")
     report = Report(title="", sections=[ANSWER, *tables], diagnostics=[*notes, loss], links=[Link("Explore", "it")])

@@ -98,8 +98,8 @@ def test_values_that_the_user_never_stated_are_marked():
 def test_the_load_is_optional_only_beside_a_repair(tmp_path):
     beside = describe_utilisation(store(run(READS), tmp_path / "beside"))
     alone = describe_utilisation(store(run(READS, "faults=[]"), tmp_path / "alone"))
-    assert [section.priority for section in beside] == [Priority.MAIN, Priority.OPTIONAL]
-    assert [section.priority for section in alone] == [Priority.MAIN]
+    assert [section.priority for section in beside] == [Priority.SHOWN, Priority.SHOWN]
+    assert [section.priority for section in alone] == [Priority.SHOWN]
 
 
 def test_a_shared_limit_is_one_that_all_runs_reached(tmp_path):

@@ -68,7 +68,7 @@ def test_a_chosen_metric_is_the_only_row_and_reuses_the_runs(tmp_path: Path):
     axis = "--vary=pangu.repair.per_cluster=2,4"
     folder = simulate("compare", tmp_path, axis)
     assert simulate("compare", tmp_path, axis, "--metric=pangu.time_at_risk_s") == folder
-    assert build_report(folder).select(Priority.ANSWER)[1].metrics == ["pangu.time_at_risk_s"]
+    assert build_report(folder).select(Priority.SHOWN)[1].metrics == ["pangu.time_at_risk_s"]
 
 
 def test_stored_runs_get_the_same_report(tmp_path: Path, capsys: pytest.CaptureFixture[str]):

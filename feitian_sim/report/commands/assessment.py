@@ -10,10 +10,10 @@ from feitian_sim.experiments.assessment.table import DesignTable, read_table
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.layout_table import tabulate_layouts
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_rows import list_rows
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
+from feitian_sim.report.sections.layout_table import tabulate_layouts
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -33,7 +33,7 @@ def describe_assessment(table: DesignTable) -> Report:
         title=f"{table.scenario}: {'comparison of designs' if len(table.columns) > 1 else 'assessment'}",
         question=table.question,
         sections=[
-            Text(sentences=[*describe_dangers(table), *table.answer], priority=Priority.ANSWER),
+            Text(sentences=[*describe_dangers(table), *table.answer], is_summary=True),
             *sorted([_tabulate_definitions(table), *describe_designs(table)], key=lambda section: section.priority),
             *tabulate_layouts(table),
         ],

@@ -14,7 +14,7 @@ from feitian_sim.kernel.number_format import counted, format_labelled, format_nu
 from feitian_sim.report.commands import sweep
 from feitian_sim.report.commands.sweep import Part
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.model import Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.model import Heading, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.sections.utilisation import describe_shared_limit
 
 _MAX_EXPECTATIONS = 3
@@ -58,9 +58,12 @@ def describe_comparison(document: Part, run_folders: Sequence[Path], remarks: Se
     }
     others = [metric for metric in document["metrics"] if metric not in goals]
     sections: list[Section] = [
-        Text(sentences=answer, metrics=document["cited"], priority=Priority.ANSWER),
+        Text(sentences=answer, metrics=document["cited"], is_summary=True),
         _tabulate_groups(document),
-        Text(title="How it was simulated", sentences=document["method"], priority=Priority.OPTIONAL),
+        Text(
+            title="How it was simulated",
+            sentences=document["method"],
+        ),
         sweep.tabulate_expectations(verdicts),
         _tabulate_losses(document),
         _tabulate_differences(document, goals, "Intervals and differences", Priority.DETAIL),
@@ -85,13 +88,13 @@ def _get_name(document: Part, label: str) -> str:
 def _tabulate_groups(document: Part) -> Table:
     """Return the main table, with each group of rows under its title unless that is empty."""
     groups = list_groups(document)
-    rows: list[Row] = []
+    rows: list[Row | Heading] = []
     for group in groups:
         own = _list_group_rows(document, group)
-        rows += [Row([group.title]), *own] if group.title and own else own
+        rows += [Heading(group.title), *own] if group.title and own else own
     columns = [", ".join(document["axes"]), *list_columns(document)]
     legend = _write_legend(document, groups)
-    return Table(columns=columns, rows=rows, numeric=range(1, len(columns)), legend=legend, priority=Priority.ANSWER)
+    return Table(columns=columns, rows=rows, numeric=range(1, len(columns)), legend=legend, is_summary=True)
 
 
 def _list_group_rows(document: Part, group: Group) -> list[Row]:
@@ -196,10 +199,10 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
     for condition in document["conditions"]:
         baselines |= dict.fromkeys(condition["labels"].values(), condition["baseline"])
     baseline_name = document["names"].get(document["baseline"], document["baseline"])
-    rows = []
+    rows: list[Row | Heading] = []
     for metric in metrics:
         cells = metric["variants"]
-        rows.append(Row([metric["label"]]))
+        rows.append(Heading(metric["label"]))
         for label, estimate in zip(cells, sweep.format_estimates(list(cells.values()), metric["unit"]), strict=True):
             change = ["", "", ""]
             if difference := cells[label].get("difference"):

@@ -15,7 +15,7 @@ from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.number_format import choose_scale, counted, format_quantity, format_seconds
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.model import Listing, Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Heading, Listing, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
 from feitian_sim.report.sections.intervals import format_interval
 
@@ -44,7 +44,7 @@ def build_report(folder: Path) -> Report:
         title=f"{document['scenario']}: durability",
         question=document["question"] or "",
         sections=[
-            Text(sentences=answer, priority=Priority.ANSWER, metrics=(_NINES,)),
+            Text(sentences=answer, is_summary=True, metrics=(_NINES,)),
             *describe_designs(designs),
             _tabulate_main(document),
             _tabulate_limits(document),
@@ -136,7 +136,6 @@ def _tabulate_main(document: Part) -> Table:
         rows=rows,
         numeric=range(1, len(variants) + 1),
         legend=legend,
-        is_whole=True,
     )
 
 
@@ -170,7 +169,11 @@ def _tabulate_limits(document: Part) -> Table:
         if (limit := variant.get("bottleneck"))
     ]
     columns = ("variant" if document["axes"] else "scenario", "longest wait of repair", "share of the time", "set by")
-    return Table(columns=columns, rows=rows, numeric=(2,), priority=Priority.OPTIONAL)
+    return Table(
+        columns=columns,
+        rows=rows,
+        numeric=(2,),
+    )
 
 
 def _format_keys(limit: Part) -> str:
@@ -179,9 +182,9 @@ def _format_keys(limit: Part) -> str:
 
 def _tabulate_methods(document: Part) -> Table:
     metrics = [metric for metric in document["metrics"] if metric["name"] in (_NINES, _LOST)]
-    rows = []
+    rows: list[Row | Heading] = []
     for variant in document["variants"]:
-        rows.append(Row([variant["label"]]))
+        rows.append(Heading(variant["label"]))
         columns = [format_cells(metric, list(variant["methods"].values())) for metric in metrics]
         for index, (method, result) in enumerate(variant["methods"].items()):
             use = "the answer" if method == variant["method"] else "agrees"

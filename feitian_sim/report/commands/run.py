@@ -46,7 +46,7 @@ def build_report(folder: Path) -> Report:
     results = Results(folder)
     if results.interrupted and not (folder / "summary.json").is_file():
         sentence = f"Interrupted after {counted(results.runs, 'finished run')}. Continue with `feitian resume`."
-        return Report(title=results.name, sections=[Text(sentences=[sentence], priority=Priority.ANSWER)])
+        return Report(title=results.name, sections=[Text(sentences=[sentence], is_summary=True)])
     data = RunData(folder)
     scope = " in run 0" if results.runs > 1 else ""
     jobs = measure_job_times(results.tables(0)) if results.run_folders else []
@@ -79,18 +79,24 @@ def _describe_runs(
     if not (answer.has_show or (has_triggers and timeline.periods) or queries):
         yield _tabulate_headlines(data, stated)
     for index, path in enumerate(queries):
-        yield _tabulate_query(path, scope, Priority.OPTIONAL if index or has_triggers else Priority.MAIN)
+        yield _tabulate_query(path, scope, Priority.SHOWN)
     is_about_jobs = _are_jobs_the_subject(answer, jobs)
     has_cache = bool(jobs) and _has_shuffle_cache(data.scenario)
     if is_about_jobs:
-        priority = Priority.OPTIONAL if has_triggers or queries else Priority.MAIN
+        priority = Priority.SHOWN
         yield from describe_jobs(jobs, run, scope, priority, has_cache=has_cache)
     is_divided = any(load.count > 1 and len(load.segments) > 1 for load in answer.loads)
     for section in describe_utilisation(results.run_folders[0], scope, stated):
         # The rows of the timeline go first.
-        yield replace(section, priority=Priority.OPTIONAL) if is_divided else section
+        yield (
+            replace(
+                section,
+            )
+            if is_divided
+            else section
+        )
     if not is_about_jobs:
-        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL, has_cache=has_cache)
+        yield from describe_jobs(jobs, run, scope, Priority.SHOWN, has_cache=has_cache)
     sentences = simulated_sentences([results.metrics])
     if answer.shares_layout:
         sentences.append(shared_layout_sentence())
@@ -118,7 +124,7 @@ def _state_answer(data: RunData, results: Results, jobs: Sequence[JobTimes], sco
             f"An invariant was violated: {results.violation}.",
             "The results end there, and no expectation was evaluated.",
         ]
-        return Text(sentences=sentences, verdict="FAILED", priority=Priority.ANSWER)
+        return Text(sentences=sentences, verdict="FAILED", is_summary=True)
     answer = data.answer
     verdicts = data.expectations
     sentences = ["The experiment was interrupted: only the finished runs are here."] if results.interrupted else []
@@ -135,7 +141,7 @@ def _state_answer(data: RunData, results: Results, jobs: Sequence[JobTimes], sco
         sentences=[" ".join(sentences) or "The simulation finished. The scenario has no expectations to check."],
         verdict="" if not verdicts else "PASS" if all(verdict.held for verdict in verdicts) else "FAILED",
         metrics=outcomes.metrics,
-        priority=Priority.ANSWER,
+        is_summary=True,
     )
 
 
@@ -183,7 +189,7 @@ def _tabulate_requested(data: RunData, stated: Collection[str]) -> Table:
         rows.append(_create_row(name, quantities, f"{prefix} {' and '.join(texts)}"))
     if data.answer.has_show:
         rows += _list_headline_rows(data, stated)
-    table = _tabulate_values(data, rows, Priority.ANSWER)
+    table = _tabulate_values(data, rows, Priority.SHOWN)
     # The reason why a value is withheld must be wrapped.
     return replace(table, numeric=()) if any(verdict.withheld for verdict in verdicts) else table
 
@@ -192,7 +198,7 @@ def _tabulate_headlines(data: RunData, stated: Collection[str]) -> Table:
     """Return the default headlines: of the subsystems that the expectations name, or else of all."""
     focus = {part_of(verdict.metric) for verdict in data.expectations}
     rows = [row for row in _list_headline_rows(data, stated) if not focus or part_of(row.metrics[0]) in focus]
-    return _tabulate_values(data, rows, Priority.OPTIONAL if focus else Priority.MAIN)
+    return _tabulate_values(data, rows, Priority.SHOWN)
 
 
 def _list_headline_rows(data: RunData, stated: Collection[str]) -> list[Row]:

@@ -12,7 +12,7 @@ from feitian_sim.experiments.sensitivity.findings import Change, Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.settings import YOURS
 from feitian_sim.report.commands.sweep import LOWER_BOUND_LEGEND, read_finished
-from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Heading, Priority, Report, Row, Table, Text
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -32,7 +32,7 @@ def build_report(folder: Path) -> Report:
     return Report(
         title=f"{findings.scenario}: sensitivity",
         sections=[
-            Text(sentences=text.describe_findings(findings), metrics=[findings.metric], priority=Priority.ANSWER),
+            Text(sentences=text.describe_findings(findings), metrics=[findings.metric], is_summary=True),
             _tabulate_effects(findings),
             Table(
                 title=f"Other settings, after {findings.runs} runs{each} (--all lists them, and --key KEY tries one):",
@@ -54,12 +54,12 @@ def build_report(folder: Path) -> Report:
 
 def _tabulate_effects(findings: Findings) -> Table:
     """Return a row for each setting that matters or was asked for, in a group for each variant."""
-    rows = []
+    rows: list[Row | Heading] = []
     changes: list[Change] = []
     for variant in findings.variants:
         effects = [effect for effect in variant.effects if effect.matters or effect.key in findings.chosen_keys]
         if effects and variant.label:
-            rows.append(Row([f"With {findings.get_name(variant.label)}"]))
+            rows.append(Heading(f"With {findings.get_name(variant.label)}"))
         for effect in effects:
             origin = "your scenario" if effect.source == YOURS else f"{effect.origin} ({effect.source})"
             cells = [text.format_change(change, findings.unit) for change in effect.changes.values()]

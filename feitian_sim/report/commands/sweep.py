@@ -16,7 +16,7 @@ from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_labelled, format_quantity, format_row
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.model import Heading, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.utilisation import describe_shared_limit
 
 if TYPE_CHECKING:
@@ -51,7 +51,9 @@ def build_report(folder: Path) -> Report:
             _describe_effect(summary, shown, folder),
             _describe_expectations(points),
             _tabulate_means(summary, metrics),
-            Text(sentences=method, priority=Priority.OPTIONAL),
+            Text(
+                sentences=method,
+            ),
             tabulate_expectations({_format_name(point): point["expectations"] for point in points}),
             _tabulate_intervals(summary, shown[len(metrics) if summary["runs"] == 1 else 0 :]),
         ],
@@ -100,10 +102,10 @@ def tabulate_expectations(variants: Mapping[str, Sequence[Part]]) -> Table:
     for name, verdicts in variants.items():
         for verdict in verdicts:
             groups.setdefault(verdict["text"], {})[name] = verdict
-    rows = []
+    rows: list[Row | Heading] = []
     for group in groups.values():
         first = next(iter(group.values()))
-        rows.append(Row([_label_expectation(first)]))
+        rows.append(Heading(_label_expectation(first)))
         values = format_row([measured(verdict) for verdict in group.values()], first["unit"])
         for (name, verdict), value in zip(group.items(), values, strict=True):
             result = format_verdicts([verdict])
@@ -152,7 +154,7 @@ def _find_estimates(summary: Part, metric: str) -> dict[int, Part]:
 def _describe_effect(summary: Part, shown: Sequence[str], folder: Path) -> Text:
     points = summary["points"]
     if not points:
-        return Text(sentences=["No run has finished, so there are no results."], priority=Priority.ANSWER)
+        return Text(sentences=["No run has finished, so there are no results."], is_summary=True)
     metrics = summary.get("show", [])[:_MAX_NAMED]
     sameness = summary.get("sameness", "")
     results = [(point["digests"], point["metrics"]) for point in points]
@@ -164,7 +166,7 @@ def _describe_effect(summary: Part, shown: Sequence[str], folder: Path) -> Text:
         varying = [name for name in shown if len({row["value"] for row in _find_estimates(summary, name).values()}) > 1]
         metrics = metrics or (varying or shown)[:1]
         sentences = [_describe_range(summary, metric) for metric in metrics]
-    return Text(sentences=list(filter(None, sentences)), metrics=metrics, priority=Priority.ANSWER)
+    return Text(sentences=list(filter(None, sentences)), metrics=metrics, is_summary=True)
 
 
 def _describe_range(summary: Part, metric: str) -> str:
@@ -196,7 +198,7 @@ def _describe_expectations(points: Sequence[Part]) -> Text:
         sentences=[*sentences, *describe_declared(points)],
         verdict=result,
         metrics=[verdicts[0]["metric"] for verdicts in expectations],
-        priority=Priority.ANSWER,
+        is_summary=True,
     )
 
 
@@ -241,11 +243,11 @@ def _tabulate_means(summary: Part, metrics: Sequence[str]) -> Table:
 
 def _tabulate_intervals(summary: Part, metrics: Sequence[str]) -> Table:
     columns = ("", "mean", "95 % interval") if summary["runs"] > 1 else ("", "value")
-    rows = []
+    rows: list[Row | Heading] = []
     for metric in metrics:
         if estimates := _find_estimates(summary, metric):
             first = next(iter(estimates.values()))
-            rows.append(Row([first["label"]]))
+            rows.append(Heading(first["label"]))
             for index, cells in zip(estimates, format_estimates(list(estimates.values()), first["unit"]), strict=True):
                 rows.append(Row([_format_name(summary["points"][index]), *cells][: len(columns)], [metric]))
     return Table(

@@ -30,7 +30,7 @@ _MAIN_FIGURES = 2
 def format_page(report: Report, gallery: Gallery) -> str:
     """Return the content of report.html, which starts with the answer and the main figure."""
     sections = report.select(Priority.APPENDIX)
-    answer_texts = [section for section in report.select(Priority.ANSWER) if isinstance(section, Text)]
+    answer_texts = [section for section in report.summary if isinstance(section, Text)]
     from feitian_sim.report.figures.drawing.gallery import list_distinct  # It imports matplotlib, which is slow.
 
     figures = [_describe_figure(drawing) for drawing in list_distinct(gallery.drawings)]
@@ -40,7 +40,7 @@ def format_page(report: Report, gallery: Gallery) -> str:
         diagnostics=attach_diagnostics(report, sections),
         answer_texts=answer_texts,
         main_figures=figures[:_MAIN_FIGURES],
-        open_sections=[section for section in report.select(Priority.OPTIONAL) if section not in answer_texts],
+        open_sections=[section for section in report.select(Priority.SHOWN) if section not in answer_texts],
         figures=figures[_MAIN_FIGURES:],
         omitted=gallery.omitted,
         folded_sections=[section for section in sections if section.priority >= Priority.DETAIL],

@@ -9,6 +9,6 @@ from feitian_sim.report.model import Priority, Report
 
 def format_cell(report: Report, footer: str) -> str:
     """Return the sections of the screen without shortening them, their diagnostics, and a line of small print."""
-    sections = report.select(Priority.OPTIONAL)
+    sections = report.select(Priority.SHOWN)
     diagnostics = attach_diagnostics(report, sections)
     return fill_template("cell.html.j2", report=report, sections=sections, diagnostics=diagnostics, footer=footer)

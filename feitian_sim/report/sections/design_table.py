@@ -10,7 +10,7 @@ from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize, format_list, join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row
-from feitian_sim.report.model import Priority, Row, Section, Table
+from feitian_sim.report.model import Heading, Priority, Row, Section, Table
 from feitian_sim.report.sections.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
 
 #: A smaller error is within the rounding of a chance to two digits.
@@ -77,13 +77,13 @@ def tabulate_designs(table: DesignTable) -> Table:
         rows=rows,
         numeric=range(1, len(table.columns) + 1),
         legend=" ".join(_list_legend(table, rows)),
-        priority=Priority.ANSWER,
+        is_summary=True,
         has_whole_labels=True,
     )
 
 
 def _list_legend(table: DesignTable, rows: Sequence[Row]) -> Iterator[str]:
-    texts = [cell for row in rows for cell in row.cells[1:]]
+    texts = [str(cell) for row in rows for cell in row.cells[1:]]
     if (layout_count := max(len(column.assessments) for column in table.columns)) > 1:
         ends = ", or with its ends in brackets" * any("(" in text for text in texts)
         yield f"Means of {layout_count} layouts, ± their 95 % interval{ends}."
@@ -106,7 +106,7 @@ def _list_legend(table: DesignTable, rows: Sequence[Row]) -> Iterator[str]:
 def _tabulate_lines(title: str, lines: Iterable[tuple[str, str]]) -> Table:
     """Return labelled lines that the screen always shows, below the table."""
     rows = [Row(line) for line in lines]
-    return Table(title=title, columns=("", ""), rows=rows, is_whole=True)
+    return Table(title=title, columns=("", ""), rows=rows)
 
 
 def _tabulate_limits(table: DesignTable) -> Table:
@@ -213,11 +213,11 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     return _tabulate_lines("Assumptions", lines.items())
 
 
-def _group_rows(table: DesignTable, rows_by_design: Iterable[Sequence[Row]]) -> list[Row]:
+def _group_rows(table: DesignTable, rows_by_design: Iterable[Sequence[Row]]) -> list[Row | Heading]:
     """Return the rows of all designs, each under the name of its design if there are several."""
-    grouped: list[Row] = []
+    grouped: list[Row | Heading] = []
     for column, rows in zip(table.columns, rows_by_design, strict=True):
-        grouped += [Row([column.name]), *rows] if rows and len(table.columns) > 1 else rows
+        grouped += [Heading(column.name), *rows] if rows and len(table.columns) > 1 else rows
     return grouped
 
 

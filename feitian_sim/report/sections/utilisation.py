@@ -21,7 +21,7 @@ def describe_utilisation(run_folder: Path, scope: str = "", stated: Collection[s
     has_copies = any(activity.name != "load" for activity in utilisation.activities)
     sections = []
     for activity in utilisation.activities:
-        priority = Priority.OPTIONAL if has_copies and activity.name == "load" else Priority.MAIN
+        priority = Priority.SHOWN
         shown = replace(activity, summary="") if any(name in stated for name in activity.metrics) else activity
         sections.append(_describe_activity(shown, utilisation, priority, scope))
     return sections

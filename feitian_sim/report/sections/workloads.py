@@ -39,7 +39,7 @@ def describe_loads(answer: Answer, scope: str = "", stated: Sequence[LoadResult]
     """
     tabulated = [load for load in answer.loads if load.count > 1 and load.progress_bytes_per_s is None]
     divided = tabulated if len(answer.timeline.segments) > 1 and not answer.has_many_segments else []
-    sections: list[Section] = [_tabulate_segments(answer, load, scope, Priority.MAIN) for load in divided[:1]]
+    sections: list[Section] = [_tabulate_segments(answer, load, scope, Priority.SHOWN) for load in divided[:1]]
     if others := tabulated[len(sections) :]:
         sections.append(_tabulate_totals(answer, others, scope))
     sentences = [
@@ -182,5 +182,4 @@ def _tabulate_segments(answer: Answer, load: LoadResult, scope: str, priority: P
         legend=_explain_bounds(cells),
         priority=priority,
         is_indented=True,
-        is_whole=True,
     )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
 ECS = Subsystem(
@@ -72,6 +73,12 @@ ECS = Subsystem(
     decisions="feitian_sim.services.ecs.decisions:describe_decisions",
     periods="feitian_sim.services.ecs.metrics:list_periods",
     title="ECS (virtual machines)",
+    summary=(
+        if_positive("ecs.outage_s.count", "VM outages"),
+        SummaryRow("ecs.outage_s.max", "Longest VM outage"),
+        if_positive("ecs.rejected_count", "VMs rejected"),
+        SummaryRow("ecs.migration_downtime_s.max", "Longest migration downtime"),
+    ),
     build="feitian_sim.services.ecs.wiring:EcsCell",
     invariants="feitian_sim.services.ecs.invariants:invariants",
 )

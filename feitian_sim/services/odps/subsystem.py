@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
+from feitian_sim.runtime.summary import SummaryRow
 from feitian_sim.services.odps.ports import MASTER_ROLE
 
 ODPS = Subsystem(
@@ -44,6 +45,7 @@ ODPS = Subsystem(
     requests="feitian_sim.services.odps.metrics:load_requests",
     decisions="feitian_sim.services.odps.decisions:describe_decisions",
     title="ODPS (SQL analytics)",
+    summary=(SummaryRow("odps.statement_s.mean", "Mean query time"),),
     build="feitian_sim.services.odps.wiring:OdpsCell",
     invariants="feitian_sim.services.odps.invariants:invariants",
 )

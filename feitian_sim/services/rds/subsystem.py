@@ -7,6 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
+from feitian_sim.runtime.summary import SummaryRow, after_faults, loss
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
 
 
@@ -80,6 +81,11 @@ RDS = Subsystem(
     decisions="feitian_sim.services.rds.catch_up:describe_decisions",
     periods="feitian_sim.services.rds.metrics:list_periods",
     title="RDS (databases)",
+    summary=(
+        SummaryRow("rds.failover_s.max", "Failover time"),
+        after_faults("rds.longest_commit_pause_s", "Longest commit stall"),
+        loss("rds.lost_transactions_count", "Committed transactions lost"),
+    ),
     build="feitian_sim.services.rds.wiring:build",
     invariants="feitian_sim.services.rds.invariants:invariants",
 )

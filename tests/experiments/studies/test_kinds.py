@@ -368,7 +368,7 @@ def test_no_decision_depends_on_a_message_or_a_label(
 
     def read_decisions(document: Mapping[str, Any]) -> tuple[Any, ...]:
         report = build_report(Path(document["directory"]))
-        leading, trailing = attach_diagnostics(report, report.select(Priority.MAIN))
+        leading, trailing = attach_diagnostics(report, report.select(Priority.SHOWN))
         shown = [(each.code, each.severity, each.metrics) for each in (*leading, *trailing)]
         decision = json.dumps(document[DECISIONS[kind]]) if kind in DECISIONS else report.answer
         return document["exit_code"], _unscramble(decision), shown

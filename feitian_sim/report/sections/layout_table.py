@@ -8,7 +8,7 @@ from operator import attrgetter
 from feitian_sim.experiments.assessment.model import Movement, Survey
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.number_format import counted, format_labelled, format_number
-from feitian_sim.report.model import Priority, Row, Table
+from feitian_sim.report.model import Heading, Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
 
@@ -55,7 +55,7 @@ def _list_main_rows(surveys: _Surveys) -> Iterator[Row]:
     yield from _list_movement_rows(surveys, "grown", "join")
 
 
-def _list_detail_rows(surveys: _Surveys) -> Iterator[Row]:
+def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
     yield _read_row(surveys, "raw capacity", "raw_tb", "TB")
     yield _read_row(surveys, "chunks", "chunks", "")
     yield _create_width_row(surveys, "scatter width, smallest", 1)
@@ -64,7 +64,7 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row]:
     yield _read_row(surveys, "spare racks", "spare_racks", "", "pangu.spare_racks_count")
     if any(survey and survey.servers.count > 1 for survey in surveys):
         yield from _list_movement_rows(surveys, "shrunk", "leave")
-    yield Row(["Risk of data loss if at once"])
+    yield Heading("Risk of data loss if at once")
     yield _read_row(surveys, "a rack fails", "one_rack_lost.any_loss_ratio", "ratio", "pangu.rack_loss_ratio")
     yield _read_row(surveys, "two racks fail", "two_racks_lost.any_loss_ratio", "ratio", "pangu.two_rack_loss_ratio")
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
