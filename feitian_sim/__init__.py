@@ -103,7 +103,7 @@ __all__ = [
 ]
 
 #: The modules that define the names above, the cheapest first.
-_MODULES = ("kernel.errors", "api.results", "api.functions", "report.style")
+_MODULES = ("kernel.errors", "api.results", "api.functions", "report.figures.drawing.style")
 #: Removed functions and their replacements.
 _REPLACED = {
     "find": "feitian_sim.sweep, with the values to try",

@@ -1,9 +1,9 @@
 """Trust: what a scenario may do in this process. SECURITY.md describes the boundary.
 
 The level is set by the caller for a block of code, and enforced where a scenario reaches beyond its own text:
-``scenario.plugins.load_class`` (code), ``kernel.data_files.find_data_file`` (input files) and ``scenario.extends``.
-The ``feitian`` command starts from ``Trust.NONE``. In Python the default is ``Trust.NAMED``; to replay a results folder
-that names code::
+``scenario.plugins.loader.load_class`` (code), ``kernel.settings.data_files.find_data_file`` (input files) and
+``scenario.extends``. The ``feitian`` command starts from ``Trust.NONE``. In Python the default is ``Trust.NAMED``; to
+replay a results folder that names code::
 
     with trusting(Trust.ALL):
         verify("results/mine-1a2b3c4d")

@@ -35,7 +35,7 @@ _DOORS: Mapping[str, tuple[str, ...]] = {
     "uuid": ("uuid1", "uuid4"),
     "secrets": ("token_bytes", "token_hex", "randbelow", "randbits", "choice"),
 }  # fmt: skip
-#: Packages that may read the host, since they are no part of a simulation. ``kernel.compiled`` reads the CPU time only to
+#: Packages that may read the host, since they are no part of a simulation. ``kernel.jit`` reads the CPU time only to
 #: choose between two forms of a loop that give the same bits.
 _OUTSIDE = (
     "feitian_sim.kernel.jit.compiled",

@@ -98,7 +98,7 @@ class Commands(click.Group):
         if args and args[0] in _REPLACED:
             with_options = (f"{args[0]} {argument.partition('=')[0]}" for argument in args[1:])
             removed = next((command for command in with_options if command in _REPLACED), args[0])
-            raise click.UsageError(f"there is no command {removed!r}: use `{_REPLACED[removed]}`", ctx)
+            raise click.UsageError(f"there is no command {removed!r}: use `{_REPLACED[removed]}`")
         if args and args[0] not in COMMANDS and not args[0].startswith("-"):
             from difflib import get_close_matches
 

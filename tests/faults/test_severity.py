@@ -14,7 +14,7 @@ from feitian_sim.faults.wiring import install
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, Simulation
 from feitian_sim.scenario import scenario_schema
-from feitian_sim.scenario.reference import explain
+from feitian_sim.scenario.reference.explain import explain
 
 FAULT: TypeAdapter[Any] = TypeAdapter(FaultConfig)
 CLUSTER = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"disks": 2}})

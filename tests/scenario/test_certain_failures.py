@@ -147,7 +147,7 @@ def _may_be_zero(field: FieldInfo) -> bool:
 #: otherwise give it ``gt=0``, or the type ``IntervalDistribution``.
 ZERO_IS_SAFE = {
     "an instant, an offset or a bound": "age at clock_error jitter length margin normal_runtime offset ramp skew start "
-    "stop until warm warmup window_start guard_inline time_limit for_ metric_window window batch horizon lifo_after rise "
+    "stop until warm warmup window_start guard_inline time_limit for_ metric_window window batch lifo_after rise "
     "read_back backoff_max",
     "zero turns the cycle off": "backfill_every map_interval",
     "a cost of work that also sends a message": "accept_cpu apply_cpu block boot_cpu check_cpu commit_cpu "

@@ -261,11 +261,11 @@ def _tabulate_estimates(table: DesignTable) -> Table:
         return rows
 
     rows = _group_rows(table, map(list_risks, table.columns))
-    column_count = 4 if any(row.cells[3:] and row.cells[3] for row in rows) else 3
+    column_count = 4 if any(row.cells[3] for row in rows if isinstance(row, Row)) else 3
     return Table(
         title="Chances of a loss, with their sampling error",
         columns=("", "chance", "95 % interval", "left out")[:column_count],
-        rows=[Row(row.cells[:column_count]) for row in rows],
+        rows=[Row(row.cells[:column_count]) if isinstance(row, Row) else row for row in rows],
         numeric=(1, 2),
         legend="Of each design's first layout.",
         priority=Priority.DETAIL,

@@ -56,9 +56,9 @@ KINDS = {
     "pangu.placement, batched": Kind("pangu.placement:PlacementPolicy", "place", reads(placement=MINE, model="batched")),
     "pangu.rebalance": Kind("pangu.rebalance:Rebalancer", "plan", reads(rebalance={"kind": MINE, "interval": "1s"})),
     "pangu.redundancy": Kind("pangu.redundancy:ErasureCode", "repair_reads", repairs({"kind": MINE, "k": 2, "m": 1})),
-    "pangu.coding.repair_plan": Kind("pangu.repair_plan:RepairPlan", "route", repairs("rs-2-1", repair_plan=MINE)),
+    "pangu.coding.repair_plan": Kind("pangu.recovery.repair_plan:RepairPlan", "route", repairs("rs-2-1", repair_plan=MINE)),
     "pangu.client.replica_selection": Kind(
-        "pangu.replica_selection:NearestReplica", "ended", reads(client={"replica_selection": MINE})
+        "pangu.reads.replica_selection:NearestReplica", "ended", reads(client={"replica_selection": MINE})
     ),
     "pangu.heartbeat.detector": Kind(
         "runtime.failure_detector:FixedTimeout", "heartbeat", reads(heartbeat={"detector": MINE, "elide": False})
@@ -177,7 +177,7 @@ def test_an_exception_names_its_file_and_line(kind: str, error: str, tmp_path: P
     ("command", "kind"),
     [
         ("run", "pangu.heartbeat.detector"),
-        ("place", "pangu.placement"),
+        ("assess", "pangu.placement"),
         ("check --seeds 1", "pangu.placement"),
         ("check --seeds 1", "pangu.heartbeat.detector"),
         ("estimate", "pangu.heartbeat.detector"),

@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.scenario import ScenarioProblems, keys, load_text
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.reference import explain
+from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.schema_walk import annotation_of, branches, field_names
 from tests.support.paths import REPOSITORY
