@@ -12,7 +12,7 @@ import pytest
 SERVICE_TABLES = {"scenario.subsystems", "scenario.model"}
 #: This list may only shrink.
 SERVICE_EXCEPTIONS = {
-    "report.figures.ecs_hosts",
+    "report.figures.run.ecs_hosts",
 }
 
 
