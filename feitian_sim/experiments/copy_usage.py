@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from dataclasses import replace
 
 from feitian_sim.experiments.bottleneck import detection_bottleneck
-from feitian_sim.experiments.results.usage import FULL, MIN_COST_RATIO, Activity, Remark, Usage, select_most_used
+from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Activity, Remark, Usage, select_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Tables, rows
@@ -23,6 +22,7 @@ from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.recovery import repair_limits as limits
 from feitian_sim.runtime.limitations import LINKS
+from feitian_sim.runtime.load_limits import MIN_COST_RATIO
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.scenario.plugins.components import DEFAULT
 
@@ -46,7 +46,10 @@ _WAITS = {
 _BLOCKS = {limits.LIMITS[limit].name for limit in (limits.NO_TARGET, limits.SERVERS, limits.DISK_SPACE)}
 #: A wait is mentioned from this share of an activity's time.
 _MIN_WAIT_RATIO = 0.2
-_MAX_HARDWARE_ROWS = 2
+#: The limits and costs of the copies themselves are listed with their settings from this share.
+_MIN_LIMIT_RATIO = 0.3
+#: By activity: what one copy is called.
+_NOUNS = {"repair": "repair", "drain": "move", "balance": "move"}
 _REPAIR_RATE = "pangu.repair_bytes_per_s"
 _CLIENT_RATES = tuple(f"pangu.{kind}_bytes_per_s" for kind in ("read", "write", "service_read", "service_write"))
 
@@ -58,11 +61,11 @@ def measure_repair(run: MeasuredRun) -> Activity:
     if not rate:
         return Activity(name="repair", label="repair", remarks=remarks)
     is_blocked = any(remark.name in _BLOCKS for remark in remarks)
-    scope = " on average, including the time in which it was blocked" if is_blocked else ""
     return Activity(
         name="repair",
         label="repair",
-        summary=f"Repair ran at {format_quantity(rate, 'B/s')}{scope}.",
+        bytes_per_s=rate,
+        summary="The rate includes the time in which repair was blocked." if is_blocked else "",
         metrics=(_REPAIR_RATE,),
         usages=_select_usages(
             "repair",
@@ -82,7 +85,7 @@ def measure_moves(reason: str, run: MeasuredRun) -> Activity | None:
     label = "the drain" if reason == "drain" else "rebalancing"
     moved = "no data"
     if moves.bytes_per_s is not None:
-        moved = f"{format_quantity(moves.size_bytes, 'B')} at {format_quantity(moves.bytes_per_s, 'B/s')}"
+        moved = format_quantity(moves.size_bytes, "B")
     verb = "took" if moves.is_finished else "was unfinished after"
     summary = f"{label.capitalize()} {verb} {format_seconds(float(moves.duration_s))} and moved {moved}."
     if reason == "balance" and tables.count("pangu.balance"):
@@ -91,7 +94,8 @@ def measure_moves(reason: str, run: MeasuredRun) -> Activity | None:
         summary += f" Servers ended {fill} full."
     return Activity(
         name=reason,
-        label=label,
+        label=label.removeprefix("the "),
+        bytes_per_s=moves.bytes_per_s,
         summary=summary,
         metrics=("pangu.drain_s.max" if reason == "drain" else "pangu.balancing_s", f"pangu.{reason}_bytes_per_s"),
         usages=_select_usages(reason, run, copies=moves.moves, size_bytes=moves.size_bytes),
@@ -104,7 +108,7 @@ def list_blocked_requests(run: MeasuredRun) -> Iterator[Remark]:
     tables = run.tables
     if len(blocked_s := tables.column(BelowMinimum.kind, "since_s")):
         since = format_seconds(float(blocked_s.min()))
-        text = f"Requests were blocked by too few live replicas or pieces, first at {since}"
+        text = f"Requests were blocked by too few live replicas or shards, first at {since}"
         yield Remark("min_pieces", text, ("pangu.min_pieces",))
     if len(full_s := tables.column("pangu.cluster_full", "time_s")):
         keys = ("pangu.full_at.writes", _CAPACITY) if run.config(PanguConfig).full_at.writes < 1 else (_CAPACITY,)
@@ -122,7 +126,7 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     hardware = [
         Usage(
             name=resource.name,
-            label=resource.plural or resource.label,
+            label=resource.title,
             mean_ratio=means[resource.name],
             busiest_ratio=busiest[resource.name],
             keys=tuple(dict.fromkeys((*resource.list_keys(run.scenario), *cost_keys.get(resource.name, ())))),
@@ -130,8 +134,6 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
         for resource in RESOURCE_TYPES
         if resource.name in means
     ]
-    # Other traffic can fill several kinds of hardware at once. One row is kept for the limits of the copies themselves.
-    usages = list(select_most_used(hardware)[:_MAX_HARDWARE_ROWS])
     # Placement groups move under the limits of repair.
     sections = _SECTIONS["repair" if _is_backfill(run.tables) else activity]
     config = run.config(PanguConfig)
@@ -142,30 +144,30 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     is_hardware_full = any(usage.max_ratio >= FULL for usage in hardware if usage.name in ("disk", *LINKS))
     client_bytes_per_s = math.fsum(run.values.get(name, 0.0) for name in _CLIENT_RATES)
     is_full_of_copies = is_hardware_full and run.values.get(f"pangu.{activity}_bytes_per_s", 0.0) >= client_bytes_per_s
-    for name, label, keys in (
-        ("cluster_slots", "cluster's copy slots", cluster_keys),
-        ("server_slots", "servers' copy slots", server_keys),
-        ("starts", "starts per heartbeat", ("pangu.repair.starts_per_server",)),
-    ):
-        if is_full_of_copies and name != "starts":
-            continue
-        # The user's class may ignore the keys.
-        set_by = ("components.repair_planner",) if has_own_planner else keys
-        usages.append(
-            Usage(
-                name=name, label=label, mean_ratio=means.get(name, 0.0), measure="of the time copies waited", keys=set_by
-            )
-        )
     costs = list(_list_copy_costs(activity, run, sections, copies=copies, size_bytes=size_bytes)) if copies else []
-    shown = select_most_used([*usages, *costs])
-    # What holds a slot for most of its time is shown with the slots, unless it has a row. Only finished copies tell.
-    holding_keys = tuple(key for cost in costs if cost.mean_ratio > 0.5 and cost not in shown for key in cost.keys)
+    # Only finished copies tell what holds a slot. Without any, the candidates are shown with the slots.
+    holding_keys: tuple[str, ...] = ()
     if not costs:
         holding_keys = _find_rate_keys(config, sections)
         holding_keys += ("pangu.repair.dispatch_cost",) if config.repair.dispatch_cost else ()
-    return tuple(
-        replace(usage, keys=usage.keys + holding_keys) if usage.keys in (cluster_keys, server_keys) else usage
-        for usage in shown
+    noun = _NOUNS[activity]
+    slots = []
+    for name, label, keys in (
+        ("cluster_slots", f"Concurrent {noun}s in the cluster", cluster_keys + holding_keys),
+        ("server_slots", f"Concurrent {noun}s per server", server_keys + holding_keys),
+        ("starts", f"{noun.capitalize()}s started per heartbeat", ("pangu.repair.starts_per_server",)),
+    ):
+        # The user's class may ignore the keys.
+        set_by = ("components.repair_planner",) if has_own_planner else keys
+        if is_full_of_copies and name != "starts":
+            set_by = ()
+        slots.append(Usage(name=name, label=label, mean_ratio=means.get(name, 0.0), phrase=AT_THE_LIMIT, keys=set_by))
+    return select_used(
+        [
+            *(usage.drop_keys_below(_MIN_LIMIT_RATIO) for usage in slots),
+            *(usage.drop_keys_below(BUSY) for usage in hardware),
+            *(usage.drop_keys_below(_MIN_LIMIT_RATIO) for usage in costs),
+        ]
     )
 
 
@@ -176,6 +178,7 @@ def _list_copy_costs(
     config = run.config(PanguConfig)
     if not (held_s := _measure_held_s(activity, run.tables)):
         return
+    noun = _NOUNS[activity]
     copy_bytes = round(size_bytes / copies)
     reads = config.scheme.repair_read_count if activity == "repair" else 1
     throttle = Throttle.for_cluster(config.limits_by_section[sections[0]], run.scenario.cluster, reads)
@@ -184,21 +187,21 @@ def _list_copy_costs(
         limited_bytes = round(run.tables.total(SourceRead.kind, "size_bytes") / rebuilds)
     yield Usage(
         name="rate",
-        label="rate limit of a copy",
+        label=f"Rate limit per {noun}",
         mean_ratio=min(1.0, 8 * limited_bytes / throttle.mean_rate_bps / held_s),
-        measure="used",
         keys=_find_rate_keys(config, sections),
     )
     dispatch_ns = config.repair.compute_dispatch_ns(copy_bytes, config.scheme.data_count)
     decode_ns = config.coding.compute_cpu_ns(reads * copy_bytes) if reads > 1 else 0
     commit_ns = run.tables.lookup(CommitTime.kind, "activity", "copies_s").get(activity, 0.0) * SECOND / copies
     for name, label, cost_ns, keys in (
-        ("dispatch", "starting a copy", dispatch_ns, ("pangu.repair.dispatch_cost",)),
-        ("decoding", "decoding", decode_ns, ("pangu.coding.core_rate",)),
-        ("commits", "seeks to the log", commit_ns, COMMIT_KEYS),
+        ("dispatch", f"Start-up cost per {noun}", dispatch_ns, ("pangu.repair.dispatch_cost",)),
+        ("decoding", "Erasure decoding", decode_ns, ("pangu.coding.core_rate",)),
+        ("commits", "Disk seeks for log commits", commit_ns, COMMIT_KEYS),
     ):
         ratio = min(1.0, cost_ns / SECOND / held_s)
-        yield Usage(name=name, label=label, mean_ratio=ratio, measure="of a copy's time", keys=keys, is_capacity=False)
+        phrase = f"{{share}} of the time of each {noun}"
+        yield Usage(name=name, label=label, mean_ratio=ratio, phrase=phrase, keys=keys, is_capacity=False)
 
 
 def _measure_held_s(activity: str, tables: Tables) -> float:
@@ -239,7 +242,7 @@ def _describe_wait(subject: str, limit: int, waited_s: float, run: MeasuredRun) 
 def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
     if found := detection_bottleneck(run.values):
         is_unfinished = math.inf in find_risk_periods_s(run.tables)
-        period = "the time at risk until the run ended" if is_unfinished else "the time at risk"
+        period = "the time degraded until the run ended" if is_unfinished else "the time degraded"
         text = f"Of {period}, {100 * found.share:.0f} % was due to {found.resource}"
         yield Remark("detection", text, (found.key, *found.other_keys))
     durations_s = run.tables.lookup(RepairLimited.kind, "limit", "duration_s")

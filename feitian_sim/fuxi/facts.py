@@ -169,7 +169,7 @@ class UsageSampled(Fact):
     - ``planned``: granted by the FuxiMaster, minus the amount reported free again, even if not yet regranted
       (FM_planned).
     - ``obtained``: the amount that applications believe they hold (AM_obtained).
-    - ``used``: the amount used by the Tubos' processes (FA_planned).
+    - ``used``: the amount held by the processes of jobs (FA_planned), without the reservations of services.
 
     While no FuxiMaster serves, ``planned`` and ``obtained`` are the amount that the Tubos still allow applications, and
     ``wanted`` keeps its last value. The ``*_seconds`` columns are the integrals of these five values over time since the

@@ -143,7 +143,7 @@ _LEVELS = {
         "obtained",
         "held by applications, by their own count (AM_obtained); while no FuxiMaster serves, allowed by Tubos",
     ),
-    "used": ("used", "taken by the processes that Tubos run (FA_planned)"),
+    "used": ("used", "taken by the processes of jobs (FA_planned), without what services such as ECS reserve"),
 }
 
 _RESOURCES = tuple(
@@ -153,7 +153,7 @@ _RESOURCES = tuple(
         f"Share of the {resource} of all machines, also of those that are down, that is {description}: the time average "
         f"after the warm-up (fuxi.usage: {column}_seconds over capacity_seconds).",
         partial(_share, resource, column),
-        label=f"Fuxi {noun} {name}",
+        label=f"Fuxi {noun} {name}" + (" by jobs" if name == "used" else ""),
         category="level" if name == "requested" else "share",
     )
     for resource, noun in (("cpu", "CPU"), ("memory", "memory"))
@@ -181,7 +181,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.utilization_ratio",
         "ratio",
-        "Core-seconds of the processes that Tubos ran after the warm-up, over those of all machines from the first "
+        "Core-seconds of the processes of jobs after the warm-up, over those of all machines from the first "
         "submission until the last job ended, or the run did (fuxi.usage). Unlike fuxi.cpu_used_ratio, it does not fall "
         "when the run is longer than its jobs.",
         _utilization,

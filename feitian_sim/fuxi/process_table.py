@@ -9,7 +9,7 @@ how many exist. ``held`` is never above ``allowed + returning``; the difference 
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
@@ -80,13 +80,17 @@ class LocalMaster(Process):
 class ProcessCounts:
     """Total resources of the running and exiting processes on all machines that share this object."""
 
-    __slots__ = ("ending", "held")
+    __slots__ = ("ending", "held", "reserved", "services")
 
-    def __init__(self) -> None:
+    def __init__(self, services: Container[str] = ()) -> None:
+        #: The names of the applications that are services.
+        self.services = services
         #: Resources of all existing processes.
         self.held: defaultdict[int, int] = defaultdict(int)
         #: Resources of the workers among them that are being ended.
         self.ending: defaultdict[int, int] = defaultdict(int)
+        #: Resources of the other processes that belong to services, which hold them whether they work or not.
+        self.reserved: defaultdict[int, int] = defaultdict(int)
 
 
 def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
@@ -141,12 +145,16 @@ class LocalUnit:
         """Add ``count`` to the number of existing processes; may be negative."""
         self.held += count
         _add(self.app.counts.held, self.vector, count)
+        if self.app.is_service:
+            _add(self.app.counts.reserved, self.vector, count)
 
     def add_ending(self, count: int) -> None:
         """Add ``count`` to the number of processes being ended; may be negative."""
         self.ending += count
         if self.number:
             _add(self.app.counts.ending, self.vector, count)
+            if self.app.is_service:
+                _add(self.app.counts.reserved, self.vector, -count)
 
     def resize(self, vector: Vector) -> None:
         """Set the resources of each process."""
@@ -180,6 +188,7 @@ class LocalApp:
     #: Its number among the applications that this machine knows, in order.
     serial: int
     counts: ProcessCounts
+    is_service: bool = False
     #: The latest attempt of its master that has called this machine, and that master's address.
     attempt: int = 0
     address: str = ""
@@ -251,6 +260,8 @@ class ProcessTable:
             for unit in app.units.values():
                 _add(self.counts.held, unit.vector, -unit.held)
                 _add(self.counts.ending, unit.vector, -unit.ending if unit.number else 0)
+                if app.is_service:
+                    _add(self.counts.reserved, unit.vector, (unit.ending if unit.number else 0) - unit.held)
             # Nothing that happens to its processes from now on is counted.
             app.counts = ProcessCounts()
             masters = (app.master,) if app.master is not None else ()
@@ -265,7 +276,7 @@ class ProcessTable:
         known = self.apps.get(name)
         if known is None:
             self._serial += 1
-            known = self.apps[name] = LocalApp(name, self._serial, self.counts)
+            known = self.apps[name] = LocalApp(name, self._serial, self.counts, is_service=name in self.counts.services)
         self._live[known] = None
         return known
 

@@ -30,8 +30,8 @@ def utilization_metric(resource_type: ResourceType) -> Metric:
         metric_id(resource_type),
         "ratio",
         f"Utilisation of the busiest resource of this type: {resource_type.label} ({resource_type.key}). It is "
-        f"{meaning}, as a share of the time after the warm-up in which a load is active (from the end of its set-up "
-        f"until it is complete; without loads, always). {Busiest.kind} names the resource.",
+        f"{meaning}, as a share of the time after the warm-up in which the resource exists and a load is active "
+        f"(from the end of its set-up until it is complete; without loads, always). {Busiest.kind} names the resource.",
         partial(_busy_ratio, resource_type),
         label=f"busiest {resource_type.label}",
         category="share",

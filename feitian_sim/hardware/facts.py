@@ -224,11 +224,10 @@ class SetupTraffic(Fact):
 class Metered(Fact):
     """The total of a meter over the same time as ``hardware.busiest``: seconds, or a count if its name says so.
 
-    A meter is a type of resource or a cause of service time. ``resource`` is one of the busiest, or empty for all.
+    A meter is a type of resource, a kind of work of the disks, or a wait of requests.
     """
 
     meter: str
-    resource: str
     total: float
 
 

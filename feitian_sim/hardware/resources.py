@@ -27,6 +27,12 @@ class ResourceType(NamedTuple):
         """Return the keys that set its capacity in a scenario."""
         return tuple(self.find_keys(scenario)) if self.find_keys else (self.key,)
 
+    @property
+    def title(self) -> str:
+        """The label of all resources of this type at the start of a row."""
+        label = self.plural or self.label
+        return label[0].upper() + label[1:]
+
 
 def open_meter(
     sim: Simulation, resource_type: str, name: str, capacity: int = 1, owner: Owner | None = None
@@ -37,7 +43,15 @@ def open_meter(
     meter: TimeIntegral = sim.meters[resource_type, name][1]
     if owner is not None:
         owner.on_death(lambda: meter.set(0))
+        start_lifetime(sim, resource_type, name, owner)
     return meter
+
+
+def start_lifetime(sim: Simulation, resource_type: str, name: str, owner: Owner) -> None:
+    """Note that a resource exists from now until ``owner`` dies. Its utilisation covers only such times."""
+    lifetime = sim.lifetimes.setdefault((resource_type, name), TimeIntegral(sim))
+    lifetime.set(1)
+    owner.on_death(lambda: lifetime.set(0))
 
 
 def _list_disk_keys(_scenario: Any) -> list[str]:
@@ -71,16 +85,16 @@ FLOW_CONTROL = (
 #: The resources that belong to no subsystem. Subsystems declare theirs in ``Subsystem.resources``.
 RESOURCE_TYPES = (
     ResourceType("disk", "disk", "cluster.machine.disk", find_keys=_list_disk_keys, plural="disks"),
-    ResourceType("nic", "NIC", "cluster.machine.nic", plural="servers' NICs"),
+    ResourceType("nic", "NIC", "cluster.machine.nic", plural="server NICs"),
     ResourceType("uplink", "uplink", "cluster.network.uplink", find_keys=_list_uplink_keys, plural="rack uplinks"),
     ResourceType("core", "network core", "cluster.network.core"),
     ResourceType("zone_link", "zone link", "cluster.zones.bandwidth", plural="links between zones"),
     ResourceType("fabric", "fat-tree link", "cluster.network.link", plural="fat-tree links"),
-    ResourceType("client_nic", "client NIC", "cluster.clients.nic", plural="clients' NICs"),
-    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink", plural="clients' uplink"),
+    ResourceType("client_nic", "client NIC", "cluster.clients.nic", plural="client NICs"),
+    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink", plural="client uplink"),
     ResourceType("cpu", "CPU", "cluster.machine.cores", plural="CPUs"),
     ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message", find_keys=_list_proxy_keys, plural="RPC threads"),
-    ResourceType("rpc_server", "server thread", "load.rpc.service", plural="server threads"),
-    ResourceType("sender", "RPC sender", "kuafu.send_cpu", meter="queue"),
+    ResourceType("rpc_server", "server thread", "load.rpc.service", plural="RPC server threads"),
+    ResourceType("sender", "RPC sender", "kuafu.send_cpu", meter="queue", plural="RPC send queues"),
     *FLOW_CONTROL,
 )

@@ -2,7 +2,8 @@
 
 Busy time is integrated as the work is done. The measured time starts at the end of the warm-up or when the first
 load has finished its set-up, whichever is later.
-It leaves out the *pauses*, in which every load is complete or has yet to start.
+It leaves out the *pauses*, in which every load is complete or has yet to start. A resource counts only while it
+exists: hardware while it is in service, and a pool of threads or vCPUs while its process or VM lives.
 """
 
 from __future__ import annotations
@@ -11,10 +12,11 @@ import math
 from array import array
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
+from feitian_sim.hardware.absences import Absences
 from feitian_sim.hardware.facts import Busiest, Metered
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND, LoadComplete
@@ -28,12 +30,26 @@ if TYPE_CHECKING:
 
 #: The channel of totals that are no resource's busy time: costs and counts.
 _TOTAL = -1
+#: The channel of the time in which a device was out of service. It has no type of resource.
+_ABSENT = -2
+#: The channel of the time in which a resource of software existed.
+_LIFETIME = -3
+#: A smaller share of the measured time is an error of rounding.
+_ROUNDING = 1e-9
 _LINK_TYPES = {NIC: "nic", RACK: "uplink", CORE: "core", ZONE: "zone_link"}
 _OF_CLIENTS = "client_"
 #: In the name of the link for the disks of a rack, which the bundles of a shuffle use as one.
 _RACK_DISKS = "/shuffle/"
 
 _BusySeconds = dict[tuple[str, str, int], float]
+
+
+class _Summary(NamedTuple):
+    """The busiest resource of a type, its utilisation, and the mean utilisation of the type."""
+
+    resource: str
+    busy_ratio: float
+    mean_ratio: float
 
 
 class Utilization:
@@ -55,6 +71,7 @@ class Utilization:
         self._by_proxy = by_proxy
         self._by_link = by_link or datacenter.network.link_busy_now_s
         self._datacenter = datacenter
+        self._absences = Absences(datacenter, lambda: datacenter.sim.now)
         # The measured time and the busy seconds at the start of the measurement.
         self._since_ns = 0
         self._before_s: _BusySeconds = {}
@@ -157,59 +174,65 @@ class Utilization:
         measured_ns, totals_s = self._read(sim.now)
         if measured_ns <= self._since_ns:
             return
-        busiest: dict[str, tuple[float, str]] = {}
-        channels: dict[str, int] = {}
-        by_type: defaultdict[str, dict[str, float]] = defaultdict(dict)
-        for (resource_type, name, channel), total_s in totals_s.items():
-            busy_s = total_s - self._before_s.get((resource_type, name, channel), 0.0)
-            if channel != _TOTAL:
-                by_type[resource_type][name] = max(busy_s, by_type[resource_type].get(name, 0.0))
-            if channel != _TOTAL and busy_s > busiest.get(resource_type, (-1.0 if with_idle and total_s else 0.0, ""))[0]:
-                busiest[resource_type] = max(0.0, busy_s), name
-                channels[resource_type] = channel
+        measured_s = (measured_ns - self._since_ns) / SECOND
+        growth_s = {key: total_s - self._before_s.get(key, 0.0) for key, total_s in totals_s.items()}
+        # By type and name: the busy share of the measured time, and the channel that has it.
+        ratios: defaultdict[str, dict[str, float]] = defaultdict(dict)
+        channels: dict[tuple[str, str], int] = {}
+        absent_ratios: defaultdict[str, dict[str, float]] = defaultdict(dict)
+        worked: dict[str, None] = {}
+        for key, time_s in growth_s.items():
+            resource_type, name, channel = key
+            ratio = max(0.0, time_s) / measured_s
+            if channel == _ABSENT:
+                absent_ratios[resource_type][name] = ratio
+            elif channel == _LIFETIME:
+                absent_ratios[resource_type][name] = 1 - ratio
+            elif channel != _TOTAL:
+                if ratio > ratios[resource_type].get(name, -1.0):
+                    ratios[resource_type][name] = ratio
+                    channels[resource_type, name] = channel
+                if ratio or (with_idle and totals_s[key]):
+                    worked[resource_type] = None
+        found = {}
+        for resource_type in worked:
+            absent = absent_ratios.get(resource_type) or absent_ratios[""]
+            found[resource_type] = _summarize(self._datacenter, resource_type, ratios[resource_type], absent)
         for uplink, nic in (("uplink", "nic"), ("client_uplink", "client_nic")):
+            if uplink not in found or nic not in found:
+                continue
             # An uplink that is as fast as its NICs together can seem busier than all of them only by rounding.
-            if uplink in busiest and nic in busiest and channels[uplink] not in self._datacenter.network.links.contended:
-                busiest[uplink] = min(busiest[uplink][0], busiest[nic][0]), busiest[uplink][1]
-        for resource_type, (busy_s, name) in busiest.items():
-            busy_ratio = busy_s * SECOND / (measured_ns - self._since_ns)
+            if channels[uplink, found[uplink].resource] not in self._datacenter.network.links.contended:
+                found[uplink] = found[uplink]._replace(busy_ratio=min(found[uplink].busy_ratio, found[nic].busy_ratio))
+        for resource_type, (name, highest, mean_ratio) in found.items():
             # Messages are counted when they are queued, so their excess is served after the measurement. A model without
             # messages counts served work: its excess is rounding, or else an error that must show.
-            if busy_ratio > 1.0 and (self._has_messages or math.isclose(busy_ratio, 1.0, rel_tol=1e-6)):
-                busy_ratio = 1.0
-            mean_s = _compute_mean(self._datacenter, resource_type, by_type[resource_type])
-            mean_ratio = min(busy_ratio, mean_s * SECOND / (measured_ns - self._since_ns))
-            sim.emit(Busiest(resource_type, name, busy_ratio, mean_ratio))
-        sim.emit(Metered("measured", "", (measured_ns - self._since_ns) / SECOND))
-        self._emit_totals(totals_s, {name for _, name in busiest.values()})
+            is_capped = self._has_messages or math.isclose(highest, 1.0, rel_tol=1e-6)
+            busy_ratio = min(1.0, highest) if is_capped else highest
+            sim.emit(Busiest(resource_type, name, busy_ratio, min(busy_ratio, mean_ratio)))
+        sim.emit(Metered("measured", measured_s))
+        self._emit_totals(growth_s)
 
-    def _emit_totals(self, totals_s: _BusySeconds, busiest: Collection[str]) -> None:
-        """Emit the growth of each meter, in all and at the ``busiest`` resources; of a pool, summed over its servers."""
-        sim = self._datacenter.sim
-        servers = {key: capacity for key, (capacity, _) in sim.meters.items()}
-        servers |= {("cpu", machine.name): machine.cpu.cores for machine in self._datacenter.machines}
-        sums: defaultdict[tuple[str, str], float] = defaultdict(float)
-        for key, total_s in totals_s.items():
-            meter, name, _ = key
-            growth = (total_s - self._before_s.get(key, 0.0)) * servers.get((meter, name), 1)
-            sums[meter, ""] += growth
-            if name in busiest:
-                sums[meter, name] += growth
-        for (meter, name), total in sums.items():
-            sim.emit(Metered(meter, name, max(0.0, total)))
+    def _emit_totals(self, growth_s: _BusySeconds) -> None:
+        """Emit the growth of each meter, summed over its resources."""
+        sums: defaultdict[str, float] = defaultdict(float)
+        for (meter, _, channel), growth in growth_s.items():
+            if channel not in (_ABSENT, _LIFETIME):
+                sums[meter] += growth
+        for meter, total in sums.items():
+            self._datacenter.sim.emit(Metered(meter, max(0.0, total)))
 
     def _read_meters(self) -> Iterator[tuple[tuple[str, str, int], float]]:
         """Yield the totals that the software has metered. A meter without the name of a resource is not one."""
         sim = self._datacenter.sim
-        messenger = self._datacenter.network.messenger
         for (resource_type, name), (capacity, meter) in sim.meters.items():
             yield (resource_type, name, 0 if name else _TOTAL), meter.total / capacity / SECOND
+        for (resource_type, name), lifetime in sim.lifetimes.items():
+            yield (resource_type, name, _LIFETIME), lifetime.total / SECOND
         for (cost, name), cost_ns in sim.costs_ns.items():
             yield (cost, name, _TOTAL), cost_ns / SECOND
-        for name, count in (*sim.counts.items(), ("messages_count", messenger.sent_count)):
+        for name, count in sim.counts.items():
             yield (name, "", _TOTAL), count
-        for level, latency_ns in messenger.sum_latencies_ns():
-            yield (f"latency.{level}", "", _TOTAL), latency_ns / SECOND
 
     def _busy_s(self, time_ns: int) -> _BusySeconds:
         """Return the busy seconds so far by (resource type, name, channel).
@@ -224,6 +247,8 @@ class Utilization:
         spare_s = self._spare_s()
         for key, total in self._read_meters():
             found[key] += total
+        for name, absent_ns in self._absences.measure_ns(time_ns).items():
+            found["", name, _ABSENT] = absent_ns / SECOND
         for machine in (*datacenter.machines, *datacenter.client_machines):
             sent_ns, received_ns, thread_ns = network.messenger.busy_ns(machine)
             if sent_ns or received_ns:
@@ -269,10 +294,13 @@ def measure_link_busy_s(datacenter: DataCenter) -> Floats:
     return busy_s
 
 
-def summarize_links(datacenter: DataCenter, ratios: Floats) -> Iterator[tuple[str, float, float]]:
+def summarize_links(
+    datacenter: DataCenter, ratios: Floats, absent_ratios: Mapping[str, float]
+) -> Iterator[tuple[str, float, float]]:
     """Yield each used type of the servers' disks and links with its mean and its highest utilisation.
 
     ``ratios``: that of each link. A device counts with its busier direction.
+    ``absent_ratios``: by device, the share of the same time in which it was out of service.
     """
     by_type: defaultdict[str, dict[str, float]] = defaultdict(dict)
     disks = {
@@ -286,8 +314,8 @@ def summarize_links(datacenter: DataCenter, ratios: Floats) -> Iterator[tuple[st
         if link_type and not link_type.startswith(_OF_CLIENTS):
             by_type[link_type][name] = max(ratios.item(link), by_type[link_type].get(name, 0.0))
     for link_type, by_name in by_type.items():
-        highest = max(by_name.values())
-        yield link_type, min(highest, _compute_mean(datacenter, link_type, by_name)), highest
+        summary = _summarize(datacenter, link_type, by_name, absent_ratios)
+        yield link_type, min(summary.busy_ratio, summary.mean_ratio), summary.busy_ratio
 
 
 def _identify_link(datacenter: DataCenter, link: int) -> tuple[str, str]:
@@ -304,19 +332,44 @@ def _identify_link(datacenter: DataCenter, link: int) -> tuple[str, str]:
     return link_type, name.removesuffix("/up").removesuffix("/down").removesuffix("/nic").removesuffix("/uplink")
 
 
-def _compute_mean(datacenter: DataCenter, resource_type: str, by_name: Mapping[str, float]) -> float:
-    """Return the mean over all resources of a type, of which ``by_name`` may omit idle hardware."""
-    counts = {
-        "disk": datacenter.config.disk_count,
-        "nic": len(datacenter.machines),
-        "cpu": len(datacenter.machines),
-        "uplink": len(datacenter.racks),
-        "client_nic": len(datacenter.client_machines),
-    }
-    single = [value for name, value in by_name.items() if _RACK_DISKS not in name]
-    of_racks = [value for name, value in by_name.items() if _RACK_DISKS in name]
-    count = max(1, len(single), counts.get(resource_type, 0))
-    return math.fsum(single) / count + math.fsum(of_racks) / len(datacenter.racks)
+def _summarize(
+    datacenter: DataCenter, resource_type: str, ratios: Mapping[str, float], absent_ratios: Mapping[str, float]
+) -> _Summary:
+    """Return the utilisation of a type of resource over the time in which each resource existed.
+
+    Both mappings have shares of the whole measured time, by name. ``ratios`` may omit idle hardware.
+    """
+    while_present = {name: _exclude_absence(ratio, absent_ratios.get(name, 0.0)) for name, ratio in ratios.items()}
+    busiest = max(while_present, key=while_present.__getitem__)
+    names = _list_devices(datacenter, resource_type) or list(ratios)
+    single = [ratio for name, ratio in ratios.items() if _RACK_DISKS not in name]
+    of_racks = [ratio for name, ratio in ratios.items() if _RACK_DISKS in name]
+    count = max(len(single), len(names))
+    mean_ratio = math.fsum(single) / count + math.fsum(of_racks) / len(datacenter.racks)
+    absent_ratio = math.fsum(absent_ratios.get(name, 0.0) for name in names) / count
+    return _Summary(busiest, while_present[busiest], _exclude_absence(mean_ratio, absent_ratio))
+
+
+def _exclude_absence(busy_ratio: float, absent_ratio: float) -> float:
+    """Convert a busy share of the measured time into one of the time in which the resource existed."""
+    present_ratio = 1 - absent_ratio
+    if busy_ratio > 1 or present_ratio <= _ROUNDING:
+        return busy_ratio
+    # Work is counted when it is queued, so a resource that has gone may not have served all of it.
+    return min(1.0, busy_ratio / present_ratio)
+
+
+def _list_devices(datacenter: DataCenter, resource_type: str) -> list[str]:
+    """Return the names of all devices of a type, if idle ones have no meter."""
+    if resource_type == "disk":
+        return [disk.name for machine in datacenter.machines for disk in machine.disks]
+    if resource_type in ("nic", "cpu"):
+        return [machine.name for machine in datacenter.machines]
+    if resource_type == "uplink":
+        return [rack.name for rack in datacenter.racks]
+    if resource_type == "client_nic":
+        return [machine.name for machine in datacenter.client_machines]
+    return []
 
 
 def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, float]) -> None:
@@ -324,14 +377,9 @@ def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, fl
     queue = disk.queue
     read_s = by_link.get(disk.read_link, 0.0)
     write_s = by_link.get(disk.write_link, 0.0)
-    # What the head does for bulk transfers beyond reading and writing is seeking.
-    seek_s = max(0.0, by_link.get(disk.read_links[-1], 0.0) - read_s - write_s)
-    seek_ns = disk.queue_busy_ns - queue.spare_ns - queue.read_ns - queue.write_ns - queue.sync_ns
     commit_ns = queue.commit_ns + disk.bulk_commit_ns
-    totals_s["disk.seek", disk.name, _TOTAL] = seek_s + (seek_ns - commit_ns) / SECOND
     if commit_ns:
         totals_s["disk.commit", disk.name, _TOTAL] = commit_ns / SECOND
-    totals_s["disk.parallel_seek", "", _TOTAL] += queue.parallel_seek_ns / SECOND
     totals_s["disk.read", disk.name, _TOTAL] = read_s + queue.read_ns / SECOND
     totals_s["disk.write", disk.name, _TOTAL] = write_s + queue.write_ns / SECOND
     totals_s["disk.sync", disk.name, _TOTAL] = queue.sync_ns / SECOND

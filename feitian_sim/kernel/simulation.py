@@ -112,6 +112,8 @@ class Simulation(simpy.Environment):
         self.unfinished = UnfinishedWork()
         #: By type and name of a resource, its capacity and its meter (:func:`feitian_sim.hardware.resources.open_meter`).
         self.meters: dict[tuple[str, str], tuple[int, Any]] = {}
+        #: For those that come and go with a process or a VM, a meter of the time for which they have existed.
+        self.lifetimes: dict[tuple[str, str], Any] = {}
         #: Time spent so far, by cause and by the resource that was busy, or "" (:mod:`feitian_sim.runtime.load_limits`).
         self.costs_ns: defaultdict[tuple[str, str], float] = defaultdict(float)
         #: Counts to which those times relate.

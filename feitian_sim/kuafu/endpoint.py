@@ -477,7 +477,6 @@ class Endpoint:
         elif verdict.cpu_ns > kuafu.inline_ns:
             if request.number:
                 self._unadmitted[request.number] = request
-            self.sim.costs_ns["rpc.guard", self.machine.name] += verdict.cpu_ns
             self.machine.cpu.submit(verdict.cpu_ns, self.owner, self._admit, request)
         else:
             self._admit(request)

@@ -523,7 +523,6 @@ class NuwaServer:
     # Reads
 
     def _read(self, call: IncomingCall) -> None:
-        self._sim.costs_ns["nuwa.read", self.machine.name] += self._config.read_cpu
         self.machine.cpu.submit(self._config.read_cpu, self._endpoint.owner, self._answer_read, call)
 
     def _answer_read(self, call: IncomingCall) -> None:
@@ -590,7 +589,6 @@ class NuwaServer:
     # Writes
 
     def _write(self, call: IncomingCall) -> None:
-        self._sim.costs_ns["nuwa.write", self.machine.name] += self._config.write_cpu
         self.machine.cpu.submit(self._config.write_cpu, self._endpoint.owner, self._take_write, call)
 
     def _take_write(self, call: IncomingCall) -> None:

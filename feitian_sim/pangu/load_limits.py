@@ -1,25 +1,14 @@
-"""Where the requests to Pangu spend their time, for the limit of a load."""
+"""What limits the requests to Pangu, for the utilisation of a run."""
 
 from __future__ import annotations
 
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.location import CLIENT_RACK
-from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, list_log_costs
+from feitian_sim.runtime.load_limits import RelatedKeys, takes_disk_time
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 #: What sets the time of the commits to a log on a hard disk.
 COMMIT_KEYS = ("cluster.machine.disk.seek", "pangu.commit_seeks")
-
-
-def _measure_reads_s(run: MeasuredRun) -> float:
-    reads = run.values.get("pangu.read_latency_s.count", 0.0) + run.values.get("pangu.block_read_latency_s.count", 0.0)
-    return float(reads * run.scenario.pangu.request.read_cost / SECOND)
-
-
-def _measure_writes_s(run: MeasuredRun) -> float:
-    writes = run.values.get("pangu.write_latency_s.count", 0.0) + run.values.get("pangu.append_latency_s.count", 0.0)
-    return float(writes * run.scenario.pangu.request.write_cost / SECOND)
 
 
 def _busiest_proxy_writes_blocks(run: MeasuredRun) -> bool:
@@ -30,10 +19,7 @@ def _busiest_proxy_writes_blocks(run: MeasuredRun) -> bool:
 
 
 LOAD_LIMITS = (
-    ServiceCost("pangu.read", "the overhead of a read", ("pangu.request.read_cost",), measure=_measure_reads_s),
-    ServiceCost("pangu.write", "the overhead of a write", ("pangu.request.write_cost",), measure=_measure_writes_s),
-    ServiceCost("disk.commit", "seeks to the log", COMMIT_KEYS, "disk"),
-    *list_log_costs("pangu", "the masters' CPU", members_key="masters"),
+    RelatedKeys(("disk",), COMMIT_KEYS, lambda run: takes_disk_time("disk.commit", run)),
     RelatedKeys(("disk",), ("pangu.page_cache",), lambda run: run.misses_cache("pangu.cache_hits_ratio")),
     RelatedKeys(("proxy",), ("pangu.block_file.write_cpu",), _busiest_proxy_writes_blocks),
 )

@@ -107,8 +107,8 @@ PANGU = Subsystem(
     ),
     resources=(
         log_window("pangu", "Pangu log"),
-        ResourceType("chunk_server", "read threads", "pangu.admission.threads", meter="slots"),
-        ResourceType("chunk_writes", "appends to a chunk", "load.append.files", meter="queue"),
+        ResourceType("chunk_server", "Pangu read threads", "pangu.admission.threads", meter="slots"),
+        ResourceType("chunk_writes", "concurrent appends per chunk", "load.append.files", meter="queue"),
     ),
     load_limits="feitian_sim.pangu.load_limits:LOAD_LIMITS",
     components=(

@@ -118,7 +118,6 @@ class ReplicatedLog:
         "_newcomer",
         "_owner",
         "_proposals",
-        "_propose_cost",
         "_sim",
         "_store",
         "_timer",
@@ -174,7 +173,6 @@ class ReplicatedLog:
         self._cpu = self.machine.cpu
         subsystem = group.name.partition(".")[0]
         self._backlog = open_meter(sim, f"{subsystem}_log", self.machine.name, owner=owner)
-        self._propose_cost = f"{subsystem}.propose", self.machine.name
         self._proposals: deque[tuple[Any, Any, int, int]] = deque()
         self.state = state
         self.on_lead: list[Callable[[int], object]] = []
@@ -345,7 +343,6 @@ class ReplicatedLog:
         # The members apply this very object, many in one event.
         self._sim.starts(id(command))
         self._proposals.append(((on_result, on_lost), command, size_bytes, self.epoch))
-        self._sim.costs_ns[self._propose_cost] += self.config.propose_cpu
         self._cpu.submit(cost_ns, self._owner, self._propose)
 
     def _propose(self) -> None:

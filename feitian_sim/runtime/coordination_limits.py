@@ -1,8 +1,8 @@
-"""Where the requests to Nuwa spend their time, for the limit of a load."""
+"""What limits the requests to Nuwa, for the utilisation of a run."""
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import ServiceCost, Wait, list_log_costs
+from feitian_sim.runtime.load_limits import Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 
@@ -17,9 +17,4 @@ def _measure_lock_waits(run: MeasuredRun) -> float:
     return held_s / len(set(held["lock"])) / span_s if waited_s > held_s > 0 else 0.0
 
 
-LOAD_LIMITS = (
-    ServiceCost("nuwa.read", "Nuwa's CPU for reads", ("nuwa.read_cpu",), "cpu"),
-    ServiceCost("nuwa.write", "Nuwa's CPU for writes", ("nuwa.write_cpu",), "cpu"),
-    *list_log_costs("nuwa", "Nuwa's CPU", members_key="servers"),
-    Wait("locks", ("load.lock.locks", "load.lock.hold"), _measure_lock_waits, "of the time held"),
-)
+LOAD_LIMITS = (Wait("Nuwa locks", ("load.lock.locks", "load.lock.hold"), _measure_lock_waits, "of the time held"),)

@@ -33,14 +33,14 @@ class MeasuredRun:
         """Return the scenario's section of this type, or its defaults if the scenario has none."""
         return next((section for section in vars(self.scenario).values() if type(section) is model), None) or model()
 
-    def read_meter(self, meter: str, resource: str = "") -> float:
+    def read_meter(self, meter: str) -> float:
         """Return a total of :class:`~feitian_sim.hardware.facts.Metered`, or 0 if there is none."""
-        return self._totals.get((meter, resource), 0.0)
+        return self._totals.get(meter, 0.0)
 
     @cached_property
-    def _totals(self) -> dict[tuple[str, str], float]:
-        columns = (self.tables.column(Metered.kind, name).tolist() for name in ("meter", "resource", "total"))
-        return {(meter, resource): total for meter, resource, total in zip(*columns, strict=True)}
+    def _totals(self) -> dict[str, float]:
+        totals: dict[str, float] = self.tables.lookup(Metered.kind, "meter", "total")
+        return totals
 
     def value(self, name: str) -> float:
         """Return the value of a metric, or 0 if the run has not measured it."""

@@ -22,7 +22,7 @@ from feitian_sim.runtime.summary import SummaryRow
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
-    from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+    from feitian_sim.runtime.load_limits import RelatedKeys, Wait
 
 #: An object, or where it is: ``"module:name"``, imported when it is first needed.
 Reference = str | Callable[..., Any]
@@ -235,7 +235,7 @@ class Subsystem:
     #: gets a metric of utilisation, ``hardware.busiest_NAME_ratio``, and can be named as the limit of a load.
     resources: tuple[ResourceType, ...] = ()
     #: The costs and waits that can be named as well.
-    load_limits: Lazy[tuple[ServiceCost | Wait | RelatedKeys, ...]] = Lazy(())
+    load_limits: Lazy[tuple[Wait | RelatedKeys, ...]] = Lazy(())
     #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.
@@ -296,7 +296,9 @@ class Subsystem:
 def log_window(subsystem: str, label: str) -> ResourceType:
     """Return the type of the pipeline of a subsystem's replicated log, which its section ``log`` configures."""
     keys = [f"{subsystem}.log.{name}" for name in ("batch_commands", "batch_bytes", "window")]
-    return ResourceType(f"{subsystem}_log", label, keys[0], meter="queue", find_keys=lambda _: keys)
+    return ResourceType(
+        f"{subsystem}_log", label, keys[0], meter="queue", find_keys=lambda _: keys, plural=f"{label} replication window"
+    )
 
 
 def resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:

@@ -178,7 +178,6 @@ class LoadDriver:
         def ended(ok: bool) -> None:
             self._ended(started_ns, ok)
             pause_ns = self._think.sample(self._pauses[worker]) if self._think is not None else 0
-            self._sim.costs_ns["load.think", ""] += pause_ns
             if not ok and self._sim.now == started_ns:
                 pause_ns = max(pause_ns, _ERROR_BACKOFF_NS)
             if pause_ns:

@@ -81,7 +81,7 @@ def test_cpu_utilisation_is_integrated_after_the_warmup(overrides: tuple[str, ..
     later = "load[1]={kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 20ms, start: 10s}"
     ran = run(REQUESTS, later, *overrides)
     assert ran.metrics["hardware.busiest_cpu_ratio"] == pytest.approx(expected, rel=0.02)
-    usage = find_activity(ran, "load").usages[0]
+    usage = find_activity(ran, "load").most_utilised
     assert (usage.mean_ratio, usage.busiest_ratio) == pytest.approx((expected / 2, expected), rel=0.02)
 
 

@@ -1,4 +1,4 @@
-"""What a load uses: utilisation is a share of capacity, and pools, waits and serial costs are candidates."""
+"""What a load uses: utilisation is a share of capacity, and counts a resource only while it exists."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ CELL = "name: cell\nduration: 3s\ncluster: {racks: 3, machines_per_rack: 1, mach
 
 def describe(loaded):
     result = build(loaded).run()
-    return find_activity(result, "load").usages[0], result
+    return find_activity(result, "load").most_utilised, result
 
 
 @pytest.mark.slow
@@ -45,21 +45,15 @@ def test_an_ssd_at_a_ninth_of_its_rate_is_not_the_limit(model):
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
-        (["load[0].think=90ms"], "think time 100 % of the clients' time: load[0].think = 90ms"),
-        # One of 25 round trips opens the connection.
-        (
-            ["cluster.zones={count: 2, latency: 20ms}"],
-            "latency between zones 96 % of a request's time: cluster.zones.latency = 20ms",
-        ),
         # Two clients spend 40 ms of every 50 ms at the server.
         (
             ["load[0].service=20ms", "load[0].think=30ms"],
-            "server threads 80 % busy: load[0].service = 20ms",
+            "RPC server threads 80 % load[0].service = 20ms",
         ),
         # The window is always full, but only because the server is.
         (
             ["load[0].service=20ms", "load[0].outstanding=9", "kuafu.window=1KiB"],
-            "server threads 100 % busy: load[0].service = 20ms",
+            "RPC server threads 100 % load[0].service = 20ms",
         ),
     ],
 )
@@ -90,12 +84,77 @@ def test_contention_is_named_although_the_hardware_idles(sections, key):
     assert key in list_shown_keys(describe(load_text(CELL + sections))[1], "load")
 
 
+def find_usage(result, name):
+    return next(usage for usage in find_activity(result, "load").usages if usage.name == name)
+
+
+@pytest.mark.parametrize(
+    "event",
+    [
+        "faults=[{kind: machine-crash, at: 5s, target: {machine: r0/m0}}]",
+        "faults=[{kind: machine-crash, at: 2s, for: 5s, target: {machine: r0/m0}}]",
+    ],
+)
+def test_a_machine_counts_only_while_it_is_up(event):
+    """One machine is 60 % busy for 10 s. The other one idles, and is down for 5 s."""
+    text = """
+    name: absent
+    duration: 10s
+    cluster: {racks: 1, machines_per_rack: 2, machine: {cores: 2}}
+    load: [{kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 60ms}]
+    """
+    cpus = find_usage(build(load_text(text, overrides=[event])).run(), "cpu")
+    assert (cpus.mean_ratio, cpus.busiest_ratio) == pytest.approx((0.6 * 10 / 15, 0.6), rel=0.02)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("model", ["explicit", "batched"])
-def test_the_access_time_of_an_ssd_limits_bulk_reads_without_using_capacity(model):
-    sections = "pangu: {dataset: {bytes: 64MiB}}\nload: [{kind: read, start: 1s, read_size: 2MiB, clients: 1}]"
-    usage, _ = describe(load_text(CELL + sections, overrides=[f"pangu.model={model}", "cluster.machine.disk.seek=50ms"]))
-    assert usage.name == "disk.seek"
+def test_an_instance_counts_only_while_it_exists():
+    """Thirty clients saturate every instance that the autoscaler adds, from its boot on."""
+    sections = """pangu: {}
+fuxi: {}
+ecs: {images: {linux: {size: 16MiB, boot_read: 4MiB, boot_cpu: 500ms}}}
+ace:
+  applications:
+    - name: shop
+      instances: 1
+      pages: {home: {steps: [{kind: compute, time: 1s}]}}
+      scale: {min: 1, max: 3, cpu: 50%, cool_down_out: 45s}
+load: [{kind: web, application: shop, start: 30s, clients: 30, think: 0s}]
+"""
+    _, result = describe(load_text(CELL + sections, overrides=["duration=150s", "cluster.racks=4"]))
+    assert result.metrics["ace.instances_count.max"] == 3
+    assert find_usage(result, "ace_vcpu").mean_ratio > 0.9
+
+
+@pytest.mark.slow
+def test_the_reservation_of_idle_hosts_is_neither_use_nor_a_wait():
+    sections = """pangu: {dataset: {bytes: 64MiB}}
+fuxi: {}
+ecs: {}
+load:
+  - {kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 2/s}}
+  - {kind: fuxi-jobs, clients: 1, limit: 1, jobs: [{name: j, tasks: {t: {instances: 2, time: 5s}}}]}
+faults: [{kind: machine-crash, at: 20s, target: {machine: r2/m1}}]
+"""
+    _, result = describe(load_text(CELL + sections, overrides=["duration=60s", "cluster.machines_per_rack=2"]))
+    assert result.metrics["fuxi.cpu_planned_ratio"] > 0.5
+    for name in ("cpu_used", "memory_used"):
+        assert 0 < result.metrics[f"fuxi.{name}_ratio"] < 0.02
+    assert not [usage for usage in find_activity(result, "load").usages if usage.name.startswith("fuxi_")]
+
+
+@pytest.mark.slow
+def test_the_download_of_a_package_is_not_blamed_on_the_workload():
+    sections = """nuwa: {servers: 3}
+dayu:
+  releases: [{module: nuwa, version: '1.1'}]
+  strategy: {canary: 0, soak: 1s}
+  commands: [{kind: upgrade, at: 2s, versions: {nuwa: '1.1'}}]
+load: [{kind: nuwa, ratios: {put: 1}, arrival: {kind: poisson, rate: 5/s}}]
+"""
+    _, result = describe(load_text(f"extends: etcd\n{CELL}{sections}", overrides=["duration=15s"]))
+    assert find_usage(result, "disk").max_ratio < 0.5
+    assert list_shown_keys(result, "load") == []
 
 
 @pytest.mark.slow
@@ -107,7 +166,7 @@ ots: {workers: 1, threads: 1, cost: {read: 50ms}, tables: [{name: usertable}]}
 load: [{kind: ycsb, workload: c, recordcount: 20, clients: 4}]
 """
     usage, _ = describe(load_text(CELL + sections, overrides=["duration=8s"]))
-    assert (usage.keys, usage.max_ratio) == (("ots.threads", "ots.cost.read"), pytest.approx(1, abs=0.005))
+    assert (usage.keys, usage.max_ratio) == (("ots.threads",), pytest.approx(1, abs=0.005))
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ def test_a_move_commits_each_object(model: str, settings: tuple[str, ...], piece
 @pytest.mark.slow
 @pytest.mark.parametrize("settings", [(), (CACHED,)])
 def test_the_utilisation_of_a_repair_names_the_commits(model: str, settings: tuple[str, ...]):
-    """Of a copy's 17 seeks in sequence, 16 are commits. One of the four disks makes them at a time."""
+    """Of a copy's 17 seeks in sequence, 16 are commits. One of the three remaining disks makes them at a time."""
     loss = "faults=[{kind: machine-loss, at: 5s, target: {machine: r3/m0}}]"
     result = build(load_text(SCENARIO, overrides=[f"pangu.model={model}", DATASET, loss, *settings])).run()
     usages = {usage.name: usage for usage in find_activity(result, "repair").usages}
@@ -95,8 +95,7 @@ def test_the_utilisation_of_a_repair_names_the_commits(model: str, settings: tup
         assert "pangu.commit_seeks" not in list_shown_keys(result, "repair")
         return
     assert usages["commits"].mean_ratio == pytest.approx(16 / 17, abs=0.02)
-    assert result.tables.last("pangu.commit_time", "mean_ratio") == pytest.approx(16 / 17 / 4, abs=0.01)
-    assert "pangu.commit_seeks" in usages["disk"].keys
+    assert result.tables.last("pangu.commit_time", "mean_ratio") == pytest.approx(16 / 17 / 3, abs=0.01)
     assert "pangu.commit_seeks = 2" in format_utilisation(result)
 
 
@@ -107,7 +106,8 @@ def test_the_utilisation_of_a_load_names_the_commits(model: str):
     settings = [f"pangu.model={model}", "duration=3s", "cluster.racks=3", "pangu.dataset={bytes: 1MiB}", writer]
     result = build(load_text(SCENARIO, overrides=settings)).run()
     usages = {usage.name: usage for usage in find_activity(result, "load").usages}
-    assert usages["disk.commit"].mean_ratio == pytest.approx(2 / 3, abs=0.03)
+    meters = result.tables.lookup("hardware.metered", "meter", "total")
+    assert meters["disk.commit"] / meters["disk"] == pytest.approx(2 / 3, abs=0.03)
     assert "pangu.commit_seeks" in usages["disk"].keys
 
 

@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisation
 from feitian_sim.experiments.runs import utilisation
 from feitian_sim.kernel.measures.metric import rows
-from feitian_sim.report.model import Priority
+from feitian_sim.report.model import Priority, Table
 from feitian_sim.report.sections.utilisation import _append_settings, describe_shared_limit, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
@@ -49,19 +49,21 @@ def store(result, folder):
 @both_models
 def test_slots_and_the_rate_limit_follow_the_closed_form(model):
     result = run(f"pangu.model={model}")
-    slots, rate, _ = find_activity(result, "repair").usages
+    slots, *_, rate, _start = find_activity(result, "repair").usages
     # Nothing waits during the last copy.
     waiting_ratio = 1 - 1 / result.tables.total("pangu.repair", "chunks")
     assert (slots.name, slots.mean_ratio) == ("cluster_slots", pytest.approx(waiting_ratio, abs=0.02))
     assert (rate.name, rate.mean_ratio) == ("rate", pytest.approx(0.8, abs=0.03))
-    assert "of the time copies waited: pangu.repair.per_cluster = 1\n" in format_utilisation(result)
+    assert "% of the time pangu.repair.per_cluster = 1\nDisks " in format_utilisation(result)
+    assert format_utilisation(result).startswith("Utilisation during repair (20 MB/s)")
+    assert find_activity(result, "repair").most_utilised == slots
 
 
 def test_the_share_of_detection_says_if_the_repair_is_unfinished():
     # Detection takes 10 min, and the 18 copies 90 s.
     timeout = "pangu.heartbeat.timeout=10m"
-    assert "Of the time at risk, 8" in format_utilisation(run(timeout, "duration=20m"))
-    assert "Of the time at risk until the run ended, 9" in format_utilisation(run(timeout, "duration=11m"))
+    assert "Of the time degraded, 8" in format_utilisation(run(timeout, "duration=20m"))
+    assert "Of the time degraded until the run ended, 9" in format_utilisation(run(timeout, "duration=11m"))
 
 
 @pytest.mark.slow
@@ -78,8 +80,9 @@ def test_weighted_rows_use_the_rate_limit_as_their_copies_do():
 def test_disks_count_all_traffic_during_the_repair_and_no_other_time(model, settings, client_bytes_per_s):
     result = run(f"pangu.model={model}", *settings)
     disks = rows(result.tables.columns("pangu.copy_usage"), resource_type="disk")
+    # The fifth disk is lost.
     bytes_per_s = 2 * result.metrics["pangu.repair_bytes_per_s"] + client_bytes_per_s
-    assert disks["mean_ratio"] == pytest.approx([bytes_per_s / (5 * 100e6)], rel=0.06)
+    assert disks["mean_ratio"] == pytest.approx([bytes_per_s / (4 * 100e6)], rel=0.06)
 
 
 @both_models
@@ -95,17 +98,19 @@ def test_values_that_the_user_never_stated_are_marked():
     assert "pangu.repair.delay = 9m." in format_utilisation(run("pangu.repair.delay=9m", preset="ceph"))
 
 
-def test_the_load_is_optional_only_beside_a_repair(tmp_path):
-    beside = describe_utilisation(store(run(READS), tmp_path / "beside"))
-    alone = describe_utilisation(store(run(READS, "faults=[]"), tmp_path / "alone"))
-    assert [section.priority for section in beside] == [Priority.SHOWN, Priority.SHOWN]
-    assert [section.priority for section in alone] == [Priority.SHOWN]
+@pytest.mark.parametrize(("rate", "shown"), [("1/s", []), ("9/s", ["Disks"])])
+def test_only_busy_resources_of_the_workloads_are_shown_by_default(tmp_path, rate, shown):
+    result = run(READS, "faults=[]", f"load[0].arrival.rate={rate}", "load[0].stop=30s")
+    tables = [section for section in describe_utilisation(store(result, tmp_path / "run")) if isinstance(section, Table)]
+    labels = {table.priority: [row.cells[0] for row in table.value_rows] for table in tables}
+    assert labels[Priority.SHOWN] == shown
+    assert {"Disks", "Server NICs"} <= {*labels[Priority.SHOWN], *labels[Priority.DETAIL]}
 
 
 def test_a_shared_limit_is_one_that_all_runs_reached(tmp_path):
     settings = "seed=1", "cluster.machine.nic=40Gbit/s", "pangu.repair.per_cluster=100"
     folders = [store(run(setting), tmp_path / str(index)) for index, setting in enumerate(settings)]
-    assert describe_shared_limit(folders[:2]).endswith("copy slots: pangu.repair.per_cluster = 1.")
+    assert describe_shared_limit(folders[:2]).endswith("in the cluster: pangu.repair.per_cluster = 1.")
     assert describe_shared_limit(folders) == describe_shared_limit([]) == describe_shared_limit([tmp_path]) == ""
 
 
@@ -116,11 +121,11 @@ def test_a_shared_wait_for_detection_is_named_before_the_limits_of_a_short_repai
     assert describe_shared_limit(folders).endswith("before repair could work: pangu.heartbeat.timeout = 3m.")
 
 
-def test_slots_are_not_listed_beside_a_full_link():
+def test_the_keys_of_slots_are_not_listed_beside_a_full_link():
     result = run("cluster.machine.nic=100Mbit/s", "pangu.repair={per_cluster: null, per_server: 2}")
     usages = {usage.name: usage.max_ratio for usage in find_activity(result, "repair").usages}
     assert usages["nic"] > 0.9
-    assert not {"cluster_slots", "server_slots"} & set(usages)
+    assert "pangu.repair.per_server" not in list_shown_keys(result, "repair")
 
 
 @pytest.mark.slow
@@ -156,7 +161,7 @@ def test_the_open_requests_of_a_client_are_named_with_their_key():
     nuwa: {}
     load: [{kind: nuwa, ratios: {put: 1}, clients: 2, outstanding: 8, limit: 200}]
     """
-    assert "open requests: load[0].clients = 2, outstanding = 8." in format_utilisation(build(load_text(text)).run())
+    assert "in flight: load[0].clients = 2, outstanding = 8." in format_utilisation(build(load_text(text)).run())
 
 
 def test_copies_that_fail_are_not_blamed_on_a_dispatch_cost_of_zero():

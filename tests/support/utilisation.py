@@ -20,7 +20,7 @@ def measure(result: RunResult) -> RunUtilisation:
 
 def find_activity(result: RunResult, name: str) -> Activity:
     """Return an activity, or an empty one if the run has none of this name."""
-    return next((found for found in measure(result).activities if found.name == name), Activity(name=name, label=name))
+    return measure(result).find_activity(name) or Activity(name=name, label=name)
 
 
 def list_shown_keys(result: RunResult, name: str) -> list[str]:
@@ -42,8 +42,12 @@ def format_utilisation(result: RunResult) -> str:
     with TemporaryDirectory() as folder:
         write_utilisation(Path(folder), measure(result))
         for section in describe_utilisation(Path(folder)):
-            if isinstance(section, Table):
-                lines += (section.title, *(" ".join(row.cells) for row in section.rows), section.legend)
+            if isinstance(section, Table) and section.rows:
+                lines += (
+                    section.title,
+                    *(" ".join(map(str, row.cells)).strip() for row in section.value_rows),
+                    section.legend,
+                )
             elif isinstance(section, Text):
                 lines += section.sentences
     return "\n".join(filter(None, lines))

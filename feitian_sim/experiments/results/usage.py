@@ -7,13 +7,12 @@ from dataclasses import dataclass, replace
 
 #: From this utilisation on, a limit counts as reached.
 FULL = 0.9
-_MAX_SHOWN = 3
+#: From this utilisation on, a resource is listed with its settings, and for the workloads also without ``--all``.
+BUSY = 0.8
 #: A smaller share rounds to 0 %.
 _MIN_RATIO = 0.005
-#: A resource that is used less is listed without its settings, unless it is the most used one.
-_MIN_LIMIT_RATIO = 0.3
-#: A cost is listed from this share of the response time, or of the busy time of its resource. Source: own choice.
-MIN_COST_RATIO = 0.3
+#: The ``phrase`` of a limit for which work waits.
+AT_THE_LIMIT = "at the limit {share} of the time"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -25,11 +24,11 @@ class Usage:
     mean_ratio: float
     #: That of the busiest resource, if there are several.
     busiest_ratio: float | None = None
-    #: What the ratios are, as it follows a percentage.
-    measure: str = "busy"
+    #: States the mean ratio, which replaces ``{share}``.
+    phrase: str = "{share}"
     #: The scenario keys that set it, without the indexes of lists.
     keys: tuple[str, ...] = ()
-    #: False for a part of the time of each request or copy, which cannot be exhausted.
+    #: False for a part of the time of each copy, which cannot be exhausted.
     is_capacity: bool = True
     metrics: tuple[str, ...] = ()
 
@@ -37,6 +36,10 @@ class Usage:
     def max_ratio(self) -> float:
         """The highest of its ratios."""
         return self.busiest_ratio or self.mean_ratio
+
+    def drop_keys_below(self, min_ratio: float) -> Usage:
+        """Return it without its keys if it is used less than ``min_ratio``, so that they are not taken for a limit."""
+        return self if round(self.max_ratio, 2) >= min_ratio else replace(self, keys=())
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,19 +59,23 @@ class Activity:
     name: str
     #: As it follows "during".
     label: str
-    #: Sentences on its duration and speed, and the names of the values in them.
+    #: The mean rate of its copies; None if it copied nothing.
+    bytes_per_s: float | None = None
+    #: Sentences on its duration and result.
     summary: str = ""
+    #: The names of the values in the rate and the summary.
     metrics: tuple[str, ...] = ()
-    #: The most used first.
+    #: In a fixed order.
     usages: tuple[Usage, ...] = ()
     remarks: tuple[Remark, ...] = ()
 
+    @property
+    def most_utilised(self) -> Usage | None:
+        """The resource or limit with the highest utilisation, the first of equal ones; None if there is none."""
+        capacities = [usage for usage in self.usages if usage.is_capacity]
+        return max(capacities, key=lambda usage: round(usage.max_ratio, 2), default=None)
 
-def select_most_used(usages: Iterable[Usage]) -> tuple[Usage, ...]:
-    """Return the few usages that a report shows, the highest first. Those with the same percentage keep their order."""
-    used = [usage for usage in usages if usage.max_ratio >= _MIN_RATIO]
-    used.sort(key=lambda usage: -round(usage.max_ratio, 2))
-    return tuple(
-        usage if rank == 0 or usage.max_ratio >= _MIN_LIMIT_RATIO else replace(usage, keys=())
-        for rank, usage in enumerate(used[:_MAX_SHOWN])
-    )
+
+def select_used(usages: Iterable[Usage]) -> tuple[Usage, ...]:
+    """Return the usages that do not round to 0 %, in their order."""
+    return tuple(usage for usage in usages if usage.max_ratio >= _MIN_RATIO)

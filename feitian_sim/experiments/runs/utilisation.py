@@ -61,7 +61,7 @@ def _list_activities(run: MeasuredRun, shortfalls: Sequence[Shortfall]) -> Itera
             if find_shortfall(shortfalls, metric) is None and (moves := measure_moves(reason, run)):
                 yield moves
     has_load = not all(map(is_controller, run.scenario.load))
-    load = measure_load(run) if has_load else Activity(name="load", label="the load")
+    load = measure_load(run) if has_load else Activity(name="load", label="the workloads")
     yield replace(load, remarks=tuple(list_blocked_requests(run)) or load.remarks)
 
 

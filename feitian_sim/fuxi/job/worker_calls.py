@@ -90,7 +90,6 @@ class WorkerCalls(MachineCalls):
         self._deciding += 1
         if self._decision_ns:
             computing_ns = self._decision_ns * len(dispatches)
-            self._host.sim.costs_ns["fuxi.assign", self._host.machine.name] += computing_ns
             self._host.machine.cpu.submit(computing_ns, self._host.owner, self._decided, dispatches, report)
         else:
             self._decided(dispatches, report)

@@ -175,15 +175,11 @@ class LeaderTerm:
     def _start(self, ticket: int) -> None:
         config, message = self._config, self._calls[ticket][0].message
         self._threads.change(1)
-        meter = "fuxi.message"
         cost_ns = config.message
         if isinstance(message, _DECIDING):
-            meter = "fuxi.decision"
             cost_ns = config.decision
         elif isinstance(message, MachineUpdates) and message.freed:
-            meter = "fuxi.offer"
             cost_ns = config.offer
-        self._sim.costs_ns[meter, ""] += cost_ns
         self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
 
     def _decide(self, ticket: int, started_ns: int) -> None:

@@ -1,7 +1,8 @@
 """Samples a cell's resource utilisation, its quota groups, and the FuxiMaster's decisions.
 
 Utilisation is measured in three ways, as in the Fuxi paper (VLDB 2014, fig. 10): what the FuxiMaster has granted, what
-application masters know that they hold, and what Tubos run as processes. They differ by messages in flight. While there
+application masters know that they hold, and what Tubos run as processes of jobs. They differ by messages in flight, and
+by what services reserve, which is granted but does not count as used. While there
 is no FuxiMaster, the Tubos' records of the grants are used; the next FuxiMaster rebuilds its state from those.
 
 The values are updated incrementally and integrated over time at each change. So their time averages do not depend on
@@ -64,7 +65,7 @@ class Sampling:
         self._meter = UsageMeter(sim, names)
         self._positions = {host.machine.name: position for position, host in enumerate(hosts)}
         self._capacity = _Sum(len(names))
-        self._counts = ProcessCounts()
+        self._counts = ProcessCounts(self._meter.services)
         for position, host in enumerate(hosts):
             self._capacity.set(position, [] if host.machine.is_switched_off else [(capacities[position], 1)])
             host.table.counts = self._counts
@@ -173,7 +174,8 @@ class Sampling:
                 known = granted - self._coming.total[place] - self._freed.total[place]
             held, ending = self._counts.held[place], self._counts.ending[place]
             wanted = max(self._wanted[place], planned)
-            levels.append((self._capacity.total[place], wanted, planned, max(held, known) - ending, held - ending))
+            used = held - ending - self._counts.reserved[place]
+            levels.append((self._capacity.total[place], wanted, planned, max(held, known) - ending, used))
         if levels != self._levels:
             self._meter.integrate(self._levels)
             self._levels = levels

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from feitian_sim.fuxi.facts import MastersLimited, QuotaRestored, QuotaSampled, UsageSampled
+from feitian_sim.fuxi.facts import AppSubmitted, MastersLimited, QuotaRestored, QuotaSampled, UsageSampled
 from feitian_sim.fuxi.resources import GPU, PHYSICAL, Vector, other_than
 from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
@@ -35,6 +35,13 @@ class UsageMeter:
         # The type and name of each resource, and of the one for which requests wait now.
         self._resources = [_name_resource(name) for name in names]
         self._scarce: tuple[str, str] | None = None
+        #: The applications that are services. Their requests are reservations: neither use nor a wait of a workload.
+        self.services: dict[str, None] = {}
+        sim.facts.subscribe(AppSubmitted, self._note_application)
+
+    def _note_application(self, _time_ns: int, submitted: AppSubmitted) -> None:
+        if submitted.app_kind == "service":
+            self.services[submitted.app] = None
 
     def integrate(self, levels: Sequence[Level]) -> None:
         """Add ``levels`` for the time since the last call."""
@@ -64,7 +71,7 @@ class UsageMeter:
 
     def _find_scarce(self, scheduler: Scheduler) -> tuple[str, str] | None:
         """Return the type and name of the resource or quota that waiting requests exceed the most."""
-        if not scheduler.has_waiting:
+        if not self._has_waiting_jobs(scheduler):
             return ("fuxi_masters", "fuxi_masters") if scheduler.count_unadmitted() else None
         capacity = scheduler.capacity()
         scarce = None
@@ -88,6 +95,11 @@ class UsageMeter:
                 scarce = self._resources[place]
                 highest = demand / capacity[place]
         return scarce
+
+    def _has_waiting_jobs(self, scheduler: Scheduler) -> bool:
+        if not scheduler.has_waiting or not self.services:
+            return scheduler.has_waiting
+        return any(app not in self.services for app, *_ in scheduler.waiting())
 
     def _check_quota(self, group: Group, capacity: Vector) -> None:
         share, wanted = _shares(group, capacity)

@@ -342,7 +342,6 @@ class Disk:
         is_bulk = size_bytes < flow.size_bytes
         if is_bulk and not config.half_duplex:
             seek_ns = int(self._queue.draw_positioning_ns(1) * self.slow_factor)
-            self._queue.parallel_seek_ns += seek_ns
             network.release(flow, link, seek_ns)
             if ticket is not None:
                 ticket.start()

@@ -122,8 +122,6 @@ class DiskQueue(ServiceQueue):
     _work_start_ns = _work_end_ns = 0
     #: The part of an SSD's busy time that used no capacity: with a deeper queue, other accesses would have overlapped.
     spare_ns = 0.0
-    #: The time for which requests have waited for the data of an SSD, beyond the capacity that they used.
-    parallel_seek_ns = 0.0
     # Where the last request ended, if the next can continue there, and when the disk has finished it.
     _head: Place | None = None
     _free_ns = 0
@@ -242,7 +240,6 @@ class DiskQueue(ServiceQueue):
             self.commit_ns += int(access.commit_ns * slowdown)
         if seek_ns and not self._config.half_duplex:
             self.spare_ns += (seek_ns - self._min_seek_ns) * slowdown
-            self.parallel_seek_ns += (self._config.seek - self._min_seek_ns) * slowdown
         if access.is_bulk:
             return
         if access.is_read:

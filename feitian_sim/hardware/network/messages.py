@@ -20,7 +20,7 @@ faults of single messages (:mod:`.message_faults`); a run without an injector sk
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
@@ -29,7 +29,7 @@ from feitian_sim.hardware.facts import FrameDropped, MessageLeft
 from feitian_sim.hardware.network.link_queues import LinkQueues
 from feitian_sim.hardware.network.message_faults import MessageFault, MessageInjector
 from feitian_sim.hardware.network.message_trace import MessageTracer
-from feitian_sim.hardware.network.topology import NIC, ZONE
+from feitian_sim.hardware.network.topology import NIC
 from feitian_sim.kernel import MILLISECOND, SECOND, Owner, Stream
 
 if TYPE_CHECKING:
@@ -145,8 +145,6 @@ class _Route:
     links: tuple[int, ...]
     #: Those of them on which messages may have to wait.
     contended: tuple[int, ...]
-    #: Messages sent without a fault so far.
-    sent_count: int = 0
 
 
 @dataclass(slots=True, eq=False, repr=False)
@@ -252,7 +250,6 @@ class Messenger:
             self._carry_with_faults(pair, outcome or _UNHARMED, *parcel, deliver, args, on_loss, on_copy)
             return
         now_ns = self._sim.now
-        pair.route.sent_count += 1
         outlet = pair.outlet
         free_ns, leaves_ns = outlet.free_ns, now_ns + lead_ns
         out_nic_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
@@ -347,17 +344,6 @@ class Messenger:
         """Return how long messages have occupied a machine's outbound NIC, inbound NIC and mean receiving thread."""
         outlet, inlet = self._outlets.get(station.index) or _Outlet(), self._inlets.get(station.index) or _Inlet()
         return outlet.busy_ns, inlet.busy_ns, inlet.thread_busy_ns // inlet.threads
-
-    def sum_latencies_ns(self) -> Iterator[tuple[str, int]]:
-        """Yield the propagation time of the messages so far, by the level of the links: nic, rack and zone."""
-        links = self._network.links
-        totals_ns = dict.fromkeys(("nic", "rack", "zone"), 0)
-        for route in self._routes.values():
-            in_zone_ns = self._latency.rack * sum(links.classes[link] != ZONE for link in route.links)
-            totals_ns["nic"] += route.sent_count * 2 * self._latency.nic
-            totals_ns["rack"] += route.sent_count * in_zone_ns
-            totals_ns["zone"] += route.sent_count * (links.way_ns(route.links) - in_zone_ns)
-        yield from totals_ns.items()
 
     def release(self) -> None:
         """Deliver the held messages whose path is no longer clogged, in the order in which they were sent."""

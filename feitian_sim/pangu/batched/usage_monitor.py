@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+from functools import partial
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.absences import Absences
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.cell import BatchedCell
@@ -29,6 +31,9 @@ class UsageMonitor:
         self._states: list[int | None] = [0] * len(cell.scheduler.lanes)
         # Whether repairs have started or ended since the last sample, with no other work beside them.
         self._is_sample_deferred = False
+        self._absences = {
+            activity: Absences(datacenter, partial(self._measure_lane_ns, lane)) for activity, lane in _LANES.items()
+        }
         cell.scheduler.before_run.append(self._sample_before_moves)
         cell.scheduler.after_run.append(self._sample_if_changed)
         datacenter.sim.final_probes.append(self._emit)
@@ -40,8 +45,10 @@ class UsageMonitor:
         self._requests.sample(busy_s, sim.now, self._measure_active_ns(), client_commit_s=commit_s)
 
     def _measure_active_ns(self) -> dict[str, int]:
-        lanes = self._scheduler.lanes
-        return {activity: int(lanes[lane].progress_ns) + self._get_open_ns(lane) for activity, lane in _LANES.items()}
+        return {activity: self._measure_lane_ns(lane) for activity, lane in _LANES.items()}
+
+    def _measure_lane_ns(self, number: int) -> int:
+        return int(self._scheduler.lanes[number].progress_ns) + self._get_open_ns(number)
 
     def _get_open_ns(self, number: int) -> int:
         lane = self._scheduler.lanes[number]
@@ -83,7 +90,8 @@ class UsageMonitor:
             waited_ns = {limit: int(self._scheduler.copies.waited_ns[number, limit]) for limit in QUEUES}
             if lane.waits_for in waited_ns:
                 waited_ns[lane.waits_for] += self._get_open_ns(number)
-            emit_copy_usage(self._datacenter, activity, active_ns, waited_ns, (self._copies, self._jobs, self._requests))
+            meters = self._copies, self._jobs, self._requests
+            emit_copy_usage(self._datacenter, activity, active_ns, waited_ns, meters, self._absences[activity])
             if lane.pieces:
                 self._datacenter.sim.emit(SlotsHeld(activity, round(lane.held_s / lane.pieces * SECOND)))
             if lane.pieces and number == REPAIR:

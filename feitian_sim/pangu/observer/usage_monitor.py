@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
+from functools import partial
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.absences import Absences
 from feitian_sim.hardware.utilization import measure_link_busy_s
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.facts.moves import CopyUsage
@@ -30,7 +32,15 @@ class UsageMonitor:
         self._waits: dict[str, int] = {}
         self._since_ns = 0
         self._waited_ns: defaultdict[str, Counter[int]] = defaultdict(Counter)
+        self._absences = {
+            activity: Absences(datacenter, partial(self._measure_active_ns, activity))
+            for activity in ("repair", *_REASONS)
+        }
         self._sim.final_probes.append(self._emit)
+
+    def _measure_active_ns(self, activity: str) -> int:
+        ended_ns = self._waited_ns[activity].total() if activity in self._waited_ns else 0
+        return ended_ns + (self._sim.now - self._since_ns if activity in self._waits else 0)
 
     def update(self) -> None:
         """Record the present state. Call after each master decision and when a term starts or ends."""
@@ -77,4 +87,6 @@ class UsageMonitor:
     def _emit(self) -> None:
         self._set_waits({})
         for activity, waited_ns in self._waited_ns.items():
-            emit_copy_usage(self._datacenter, activity, waited_ns.total(), waited_ns, [self._meter])
+            emit_copy_usage(
+                self._datacenter, activity, waited_ns.total(), waited_ns, [self._meter], self._absences[activity]
+            )

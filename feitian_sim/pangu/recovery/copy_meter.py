@@ -8,6 +8,7 @@ from functools import reduce
 import numpy as np
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.absences import Absences
 from feitian_sim.hardware.utilization import summarize_links
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.metric import Floats
@@ -69,9 +70,17 @@ def _add(first: Floats, second: Floats) -> Floats:
 
 
 def emit_copy_usage(
-    datacenter: DataCenter, activity: str, active_ns: int, waited_ns: Mapping[int, int], meters: Sequence[CopyMeter]
+    datacenter: DataCenter,
+    activity: str,
+    active_ns: int,
+    waited_ns: Mapping[int, int],
+    meters: Sequence[CopyMeter],
+    absences: Absences,
 ) -> None:
-    """Emit what an activity has used. ``waited_ns``: by each of ``QUEUES``. The ``meters`` cover different traffic."""
+    """Emit what an activity has used. ``waited_ns``: by each of ``QUEUES``. The ``meters`` cover different traffic.
+
+    The clock of ``absences`` is the time for which the activity has been in progress.
+    """
     if not active_ns:
         return
     for limit in QUEUES:
@@ -80,9 +89,12 @@ def emit_copy_usage(
     if parts_s := [meter.busy_s[activity] for meter in meters if activity in meter.busy_s]:
         # Work is counted when it is queued, so some of it is served after the measurement.
         ratios = (reduce(_add, parts_s) * SECOND / active_ns).clip(0.0, 1.0)
-        for resource_type, mean_ratio, busiest_ratio in summarize_links(datacenter, ratios):
+        absent_ratios = {name: absent_ns / active_ns for name, absent_ns in absences.measure_ns(active_ns).items()}
+        for resource_type, mean_ratio, busiest_ratio in summarize_links(datacenter, ratios, absent_ratios):
             datacenter.sim.emit(CopyUsage(activity, resource_type, mean_ratio, busiest_ratio))
         copies_s, clients_s = reduce(_add, (meter.commits_s[activity] for meter in meters if activity in meter.commits_s))
         if copies_s or clients_s:
-            ratio = float(copies_s + clients_s) * SECOND / active_ns / datacenter.config.disk_count
+            disks = (disk for machine in datacenter.machines for disk in machine.disks)
+            disk_count = sum(1 - absent_ratios.get(disk.name, 0.0) for disk in disks)
+            ratio = float(copies_s + clients_s) * SECOND / active_ns / max(1.0, disk_count)
             datacenter.sim.emit(CommitTime(activity, copies_ns=round(copies_s * SECOND), mean_ratio=min(1.0, ratio)))

@@ -86,7 +86,7 @@ def _describe_runs(
         priority = Priority.SHOWN
         yield from describe_jobs(jobs, run, scope, priority, has_cache=has_cache)
     is_divided = any(load.count > 1 and len(load.segments) > 1 for load in answer.loads)
-    for section in describe_utilisation(results.run_folders[0], scope, stated):
+    for section in describe_utilisation(results.run_folders[0], scope):
         # The rows of the timeline go first.
         yield (
             replace(

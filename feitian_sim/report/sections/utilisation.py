@@ -1,29 +1,31 @@
-"""The sections of a report that say what was in use during a repair, a move or a load."""
+"""The sections of a report on the utilisation during repair, drains, rebalancing and the workloads."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from feitian_sim.experiments.results.usage import FULL, Activity, Usage
+from feitian_sim.experiments.results.usage import BUSY, FULL, Activity, Remark, Usage
 from feitian_sim.experiments.results.utilisation import KeyValue, RunUtilisation, read_utilisation
+from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.report.model import Priority, Row, Section, Table, Text
 
+#: The resource, its utilisation, and its settings.
+_COLUMNS = ("", "", "")
 
-def describe_utilisation(run_folder: Path, scope: str = "", stated: Collection[str] = ()) -> list[Section]:
-    """Return a section for each activity of a stored run. That of the load is optional beside a repair or move.
 
-    ``scope``: a phrase such as " in run 0", if there are other runs. The summary of an activity is left out if its
-    values are ``stated`` already.
+def describe_utilisation(run_folder: Path, scope: str = "") -> list[Section]:
+    """Return the sections for the activities of a stored run: repair, drain, rebalancing and the workloads.
+
+    ``scope``: follows each title, such as " in run 0" if there are other runs.
     """
     utilisation = read_utilisation(run_folder)
-    has_copies = any(activity.name != "load" for activity in utilisation.activities)
-    sections = []
+    sections: list[Section] = []
     for activity in utilisation.activities:
-        priority = Priority.SHOWN
-        shown = replace(activity, summary="") if any(name in stated for name in activity.metrics) else activity
-        sections.append(_describe_activity(shown, utilisation, priority, scope))
+        if activity.name == "load":
+            sections += _describe_workloads(activity, utilisation, scope)
+        else:
+            sections.append(_describe_copies(activity, utilisation, scope))
     return sections
 
 
@@ -61,32 +63,65 @@ def _find_detection_settings(utilisation: RunUtilisation) -> tuple[KeyValue, ...
     return utilisation.get_settings(key for remark in remarks if remark.name == "detection" for key in remark.keys)
 
 
-def _describe_activity(activity: Activity, utilisation: RunUtilisation, priority: Priority, scope: str) -> Section:
-    remarks = [f"{_append_settings(remark.text, utilisation.get_settings(remark.keys))}." for remark in activity.remarks]
-    if not activity.usages:
-        sentences = [activity.summary, *remarks] if activity.summary else remarks
-        return Text(sentences=sentences, priority=priority, metrics=activity.metrics)
+def _describe_copies(activity: Activity, utilisation: RunUtilisation, scope: str) -> Section:
+    sentences = [activity.summary] if activity.summary else []
+    sentences += _format_remarks(activity.remarks, utilisation)
+    if not activity.bytes_per_s or not activity.usages:
+        return Text(sentences=sentences, metrics=activity.metrics)
     return Table(
-        title=f"{activity.summary} In use meanwhile{scope}:"
-        if activity.summary
-        else f"In use during {activity.label}{scope}:",
-        columns=("", "", ""),
-        rows=[Row(_format_usage(usage, utilisation), (*activity.metrics, *usage.metrics)) for usage in activity.usages],
-        numeric=(1,),
-        legend=" ".join(remarks),
-        priority=priority,
+        title=f"Utilisation during {activity.label} ({format_quantity(activity.bytes_per_s, 'B/s')}){scope}",
+        columns=_COLUMNS,
+        rows=[_format_row(usage, activity, utilisation) for usage in activity.usages],
+        legend=" ".join(sentences),
     )
 
 
-def _format_usage(usage: Usage, utilisation: RunUtilisation) -> tuple[str, str, str]:
+def _describe_workloads(activity: Activity, utilisation: RunUtilisation, scope: str) -> list[Section]:
+    """Return the busy resources, the others as a detail, and what else held requests back."""
+    busy = [usage for usage in activity.usages if round(usage.max_ratio, 2) >= BUSY]
+    others = [usage for usage in activity.usages if usage not in busy]
+    # Every closed workload is limited by its clients unless something else is full, so that is only a detail.
+    details = [remark for remark in activity.remarks if remark.name == "clients"]
+    blocks = [remark for remark in activity.remarks if remark not in details]
+    title = f"Utilisation during {activity.label}{scope}"
+    return [
+        Table(
+            title=f"{title}: resources at {100 * BUSY:.0f} % or more",
+            columns=_COLUMNS,
+            rows=[_format_row(usage, activity, utilisation) for usage in busy],
+        ),
+        Table(
+            title=f"{title}: resources below {100 * BUSY:.0f} %",
+            columns=_COLUMNS,
+            rows=[_format_row(usage, activity, utilisation) for usage in others],
+            legend=" ".join(_format_remarks(details, utilisation)),
+            priority=Priority.DETAIL,
+        ),
+        Text(sentences=_format_remarks(blocks, utilisation)),
+    ]
+
+
+def _format_remarks(remarks: Iterable[Remark], utilisation: RunUtilisation) -> list[str]:
+    return [f"{_append_settings(remark.text, utilisation.get_settings(remark.keys))}." for remark in remarks]
+
+
+def _format_row(usage: Usage, activity: Activity, utilisation: RunUtilisation) -> Row:
     mean = f"{100 * usage.mean_ratio:.0f} %"
     busiest = f"{100 * usage.max_ratio:.0f} %"
-    measure = usage.measure if busiest == mean else f"{usage.measure} on average, the busiest {busiest}"
-    return usage.label, mean, _append_settings(measure, utilisation.get_settings(usage.keys))
+    value = usage.phrase.replace("{share}", mean)
+    if busiest != mean:
+        value += f" (busiest {busiest})"
+    settings = _format_settings(utilisation.get_settings(usage.keys))
+    return Row((usage.label, value, settings), (*activity.metrics, *usage.metrics))
 
 
 def _append_settings(text: str, settings: Iterable[KeyValue]) -> str:
-    """Append settings to a phrase. Those with the same section and origin state these once."""
+    formatted = _format_settings(settings)
+    return f"{text}: {formatted}" if formatted else text
+
+
+def _format_settings(settings: Iterable[KeyValue]) -> str:
+    """Return keys with their values. Those with the same section and origin state these once."""
     groups: dict[tuple[str, str], list[str]] = {}
     for setting in settings:
         section, _, name = setting.key.rpartition(".")
@@ -95,4 +130,4 @@ def _append_settings(text: str, settings: Iterable[KeyValue]) -> str:
     for (section, origin), values in groups.items():
         mark = f" ({'all ' if len(values) > 1 else ''}{origin})" if origin else ""
         phrases.append(f"{section}.{', '.join(values)}{mark}")
-    return f"{text}: {', '.join(phrases)}" if phrases else text
+    return ", ".join(phrases)

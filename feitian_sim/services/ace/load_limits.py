@@ -1,8 +1,8 @@
-"""Where the requests for pages spend their time, for the limit of a load."""
+"""What limits the requests for pages, for the utilisation of a run."""
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost
+from feitian_sim.runtime.load_limits import RelatedKeys
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 
@@ -10,8 +10,4 @@ def _has_slow_versions(run: MeasuredRun) -> bool:
     return all(version.slowdown > 1 for application in run.scenario.ace.applications for version in application.versions)
 
 
-LOAD_LIMITS = (
-    ServiceCost("ace.compute", "the pages' computation", ("ace.applications.pages.steps.compute.time",), "ace_vcpu"),
-    ServiceCost("ace.sleep", "the pages' sleep", ("ace.applications.pages.steps.sleep.time",)),
-    RelatedKeys(("ace_vcpu",), ("ace.applications.versions.slowdown",), _has_slow_versions),
-)
+LOAD_LIMITS = (RelatedKeys(("ace_vcpu",), ("ace.applications.versions.slowdown",), _has_slow_versions),)

@@ -107,14 +107,12 @@ class PageSteps:
                 continue
             if type(step) is ComputeStep:
                 duration_ns = int(step.time.sample(self._draws) * self._slower)
-                self._sim.costs_ns["ace.compute", ""] += duration_ns
                 computed = CallEvent(self._sim)
                 self._instance.compute(duration_ns, computed.succeed)
                 yield computed
             elif type(step) is SleepStep:
                 slept = CallEvent(self._sim)
                 duration_ns = step.time.sample(self._draws)
-                self._sim.costs_ns["ace.sleep", ""] += duration_ns
                 self._instance.owner.call_later(duration_ns, slept.succeed)
                 yield slept
             elif type(step) is ReadRowStep:

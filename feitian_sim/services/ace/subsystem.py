@@ -47,9 +47,9 @@ ACE = Subsystem(
         ),
     ),
     resources=(
-        ResourceType("ace_vcpu", "app vCPUs", "ace.applications.instances", find_keys=_list_instance_keys),
+        ResourceType("ace_vcpu", "application vCPUs", "ace.applications.instances", find_keys=_list_instance_keys),
         ResourceType(
-            "application", "app threads", "ace.applications.threads", meter="slots", find_keys=_list_thread_keys
+            "application", "application threads", "ace.applications.threads", meter="slots", find_keys=_list_thread_keys
         ),
     ),
     load_limits="feitian_sim.services.ace.load_limits:LOAD_LIMITS",

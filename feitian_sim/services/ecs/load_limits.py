@@ -1,10 +1,9 @@
-"""Where the requests for VMs spend their time, for the limit of a load."""
+"""What limits the requests for VMs, for the utilisation of a run."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.load_limits import Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA
@@ -43,32 +42,23 @@ def _measure_small_hosts(run: MeasuredRun, *, of_cores: bool) -> float:
     return share if lacks_cores == {of_cores} else 0.0
 
 
-def _measure_boots(run: MeasuredRun) -> float:
-    start_s = run.values.get("ecs.start_s.mean", 0.0)
-    images = [load.image for load in run.scenario.load if getattr(load, "image", None) in run.scenario.ecs.images]
-    if not start_s or not images:
-        return 0.0
-    return float(min(run.scenario.ecs.images[image].boot_cpu for image in images) / SECOND / start_s)
-
-
 _REJECTED = "of the VMs rejected"
 
 LOAD_LIMITS = (
-    Wait("the quota of VMs", ("ecs.quota.instances",), lambda run: _measure_quota(of_cores=False, run=run), _REJECTED),
-    Wait("the quota of cores", ("ecs.quota.cores",), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
-    Wait("room on hosts", ("ecs.hosts.count",), _measure_few_hosts, _REJECTED),
+    Wait("VM quota", ("ecs.quota.instances",), lambda run: _measure_quota(of_cores=False, run=run), _REJECTED),
+    Wait("vCPU quota", ("ecs.quota.cores",), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
+    Wait("Number of ECS hosts", ("ecs.hosts.count",), _measure_few_hosts, _REJECTED),
     Wait(
-        "cores of hosts",
+        "Cores of ECS hosts",
         ("cluster.machine.cores", "cluster.machines_per_rack"),
         partial(_measure_small_hosts, of_cores=True),
         _REJECTED,
     ),
     Wait(
-        "memory of hosts",
+        "Memory of ECS hosts",
         ("cluster.machine.memory", "cluster.machines_per_rack"),
         partial(_measure_small_hosts, of_cores=False),
         _REJECTED,
     ),
-    Wait("room on hosts", ("cluster.machines_per_rack",), partial(_measure_rejections, NO_STOCK), _REJECTED),
-    Wait("booting", ("ecs.images.boot_cpu",), _measure_boots, "of the start of a VM", is_contention=False),
+    Wait("Capacity of ECS hosts", ("cluster.machines_per_rack",), partial(_measure_rejections, NO_STOCK), _REJECTED),
 )

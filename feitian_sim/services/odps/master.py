@@ -113,7 +113,6 @@ class OdpsMaster(ElectedServer[Term]):
 
         # A call that was queued when its term ended has been answered.
         if not call.answered:
-            self._sim.costs_ns["odps.compile", self.machine.name] += self._parts.queries.config.compile
             self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
 
     def elected(self) -> None:

@@ -1,8 +1,8 @@
-"""Where the requests to OSS spend their time, for the limit of a load."""
+"""What limits the requests to OSS, for the utilisation of a run."""
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost
+from feitian_sim.runtime.load_limits import RelatedKeys
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 
@@ -16,8 +16,4 @@ def _has_waiting_parts(run: MeasuredRun) -> bool:
     return bool(times_s[operations["size_bytes"] > client.parallel * client.part].sum() > times_s.sum() / 2)
 
 
-LOAD_LIMITS = (
-    ServiceCost("oss.request", "OSS's CPU for requests", ("oss.request_cpu",), "cpu"),
-    ServiceCost("oss.digest", "OSS's checksums", ("oss.digest_rate",), "cpu"),
-    RelatedKeys(("cpu", "disk", "nic", "latency.zone"), ("oss.client.parallel",), _has_waiting_parts),
-)
+LOAD_LIMITS = (RelatedKeys(("cpu", "disk", "nic"), ("oss.client.parallel",), _has_waiting_parts),)

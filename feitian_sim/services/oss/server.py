@@ -133,8 +133,6 @@ class OssServer:
     def _serve(self, call: IncomingCall) -> None:
         content = getattr(call.message, "content", ())
         digest_ns = size_of(content) * 8 * SECOND // self._config.digest_rate
-        self._sim.costs_ns["oss.request", self._machine.name] += self._config.request_cpu
-        self._sim.costs_ns["oss.digest", self._machine.name] += digest_ns
         self._machine.cpu.submit(self._config.request_cpu + digest_ns, self.process.owner, self._start_request, call)
 
     def _start_request(self, call: IncomingCall) -> None:

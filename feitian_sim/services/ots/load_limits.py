@@ -1,8 +1,8 @@
-"""Where the requests to OTS spend their time, for the limit of a load."""
+"""What limits the requests to OTS, for the utilisation of a run."""
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.load_limits import RelatedKeys, Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 
@@ -11,11 +11,8 @@ def _has_small_cache(run: MeasuredRun) -> bool:
 
 
 LOAD_LIMITS = (
-    ServiceCost("ots.read", "OTS's CPU for reads", ("ots.cost.read",), "ots_worker"),
-    ServiceCost("ots.write", "OTS's CPU for writes", ("ots.cost.write",), "ots_worker"),
-    ServiceCost("ots.scan", "OTS's CPU for scans", ("ots.cost.scan",), "ots_worker"),
     Wait(
-        "write stalls",
+        "OTS write stalls",
         ("ots.storage.memtable", "ots.storage.merge_rate"),
         lambda run: run.divide_by_requests(run.read_meter("ots.stall")),
     ),

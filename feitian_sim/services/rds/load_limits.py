@@ -1,10 +1,10 @@
-"""Where the transactions of RDS spend their time, for the limit of a load."""
+"""What limits the transactions of RDS, for the utilisation of a run."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.load_limits import RelatedKeys, Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
 
 _GROUP_COMMIT = ("rds.databases.storage.group_commit",)
@@ -20,20 +20,15 @@ def _has_small_buffer(run: MeasuredRun) -> bool:
 
 
 LOAD_LIMITS = (
-    ServiceCost("rds.statement", "the CPU for statements", ("rds.databases.transactions.statement_cpu",), "rds_vcpu"),
-    ServiceCost("rds.commit", "the CPU for commits", ("rds.databases.transactions.commit_cpu",), "rds_vcpu"),
     Wait(
-        "one log flush for each commit",
+        "RDS log flushes without group commit",
         _GROUP_COMMIT,
         partial(_measure_share, "rds.flush_wait"),
     ),
     Wait(
-        "row locks",
+        "RDS row locks",
         tuple(f"rds.databases.dataset.{size}" for size in ("warehouses", "count", "accounts")),
         partial(_measure_share, "rds.lock_wait"),
-    ),
-    Wait(
-        "the terminals' think time", (), partial(_measure_share, "rds.think"), "of the clients' time", is_contention=False
     ),
     RelatedKeys(("disk",), ("rds.databases.storage.buffer",), _has_small_buffer),
     RelatedKeys(("disk",), _GROUP_COMMIT, lambda run: _measure_share("rds.flush_wait", run) >= 0.5),

@@ -130,8 +130,6 @@ class Primary:
         config = self._database.transactions
         statements_ns = config.statement_cpu * len(message.statements)
         commit_ns = config.commit_cpu * message.commit
-        self._sim.costs_ns["rds.statement", ""] += statements_ns
-        self._sim.costs_ns["rds.commit", ""] += commit_ns
         cpu_ns = statements_ns + commit_ns
         self._member.instance.compute(cpu_ns, self._start, call)
 

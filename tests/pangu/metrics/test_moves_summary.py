@@ -83,7 +83,8 @@ def test_rebalancing_is_timed_from_the_operation_with_its_pauses(model):
     # 13 moves in three rounds of 5 s.
     assert result.metrics["pangu.balancing_s"] == pytest.approx(585 + 3 * 5, abs=2)
     assert "pangu.rebalance.interval" in list_shown_keys(result, "balance")
-    assert format_utilisation(result).startswith("Rebalancing took 10 min and moved 1.3 GB at 2.17 MB/s")
+    assert format_utilisation(result).startswith("Utilisation during rebalancing (2.17 MB/s)")
+    assert "Rebalancing took 10 min and moved 1.3 GB" in format_utilisation(result)
     assert [(period.state, period.start_s) for period in build_timeline(result.tables).periods] == [("rebalancing", 15)]
 
 
@@ -94,7 +95,7 @@ def test_unfinished_rebalancing_is_a_lower_bound_during_a_move_and_before_a_plan
     assert isinstance(result.metrics["pangu.balancing_s"], AtLeast)
     assert isinstance(result.metrics["pangu.moved_bytes"], AtLeast)
     assert result.metrics["pangu.balancing_s"] == pytest.approx(60)
-    assert format_utilisation(result).startswith("Rebalancing was unfinished after 60 s")
+    assert "Rebalancing was unfinished after 60 s" in format_utilisation(result)
     assert f"pangu.rebalance.{key}" in list_shown_keys(result, "balance")
 
 
@@ -123,9 +124,10 @@ def test_a_drain_has_its_duration_and_rate(model, kind):
     settings += ["pangu.drain={per_cluster: 1, per_server: 1, bandwidth: 10MB/s}"]
     result = run(model, *settings, "duration=6m")
     assert result.metrics["pangu.drain_bytes_per_s"] == pytest.approx(10e6, rel=0.03)
-    assert format_utilisation(result).startswith("The drain took")
+    assert "The drain took" in format_utilisation(result)
     cut = run(model, *settings, "duration=45s")
-    assert find_activity(cut, "drain").summary == "The drain was unfinished after 30 s and moved 200 MB at 6.67 MB/s."
+    assert find_activity(cut, "drain").summary == "The drain was unfinished after 30 s and moved 200 MB."
+    assert find_activity(cut, "drain").bytes_per_s == pytest.approx(200e6 / 30)
     assert build_timeline(cut.tables).periods[-1].end_s is None
 
 

@@ -68,7 +68,7 @@ def test_the_last_round_of_a_drain_waits_for_no_slot(model: str) -> None:
     throttles = "pangu.drain={per_server: 64, per_cluster: 20, bandwidth: 4GB/s}"
     drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r3}}]"
     keys = list_shown_keys(run_three(model, *settings, throttles, drain), "drain")
-    assert keys[0] == "pangu.repair.dispatch_cost"
+    assert "pangu.repair.dispatch_cost" in keys
     assert "pangu.drain.per_server" not in keys
 
 

@@ -269,66 +269,56 @@ def _draw_cached_orders(random: Random) -> Node:
 
 
 _LINKS = "cluster.machine.nic cluster.network.uplink cluster.clients.nic cluster.clients.uplink"
-_LATENCY = "cluster.network.latency.rack"
 _TASK = "load[0].jobs[0].tasks.work"
 _ROLE = "load[0].service.roles.server"
 _DATABASE = "rds.databases[0]"
 _APPLICATION = "ace.applications[0]"
 _READS = _list_knobs(
-    capacities=f"{_DISK}.read_bandwidth {_LINKS} load[0].clients",
-    costs=f"{_DISK}.seek kuafu.cpu_per_message pangu.request.read_cost load[0].think",
+    capacities=f"{_DISK}.read_bandwidth {_LINKS} load[0].clients", costs=f"{_DISK}.seek kuafu.cpu_per_message"
 )
 _WRITES = _list_knobs(
-    capacities=f"{_DISK}.write_bandwidth {_LINKS} load[0].clients",
-    costs=f"{_DISK}.seek {_DISK}.sync_latency pangu.request.write_cost pangu.log.propose_cpu",
+    capacities=f"{_DISK}.write_bandwidth {_LINKS} load[0].clients", costs=f"{_DISK}.seek {_DISK}.sync_latency"
 )
 _SMALL_READS = _list_knobs(
     capacities=f"{_DISK}.read_bandwidth pangu.admission.threads cluster.machine.nic load[0].clients",
-    costs=f"{_DISK}.seek kuafu.cpu_per_message {_LATENCY}",
+    costs=f"{_DISK}.seek kuafu.cpu_per_message",
 )
 _CALLS = _list_knobs(
     capacities="kuafu.threads kuafu.window cluster.machine.nic cluster.network.uplink load[0].outstanding",
-    costs=f"kuafu.cpu_per_message kuafu.send_cpu kuafu.socket {_LATENCY} load[0].service load[0].think "
-    "cluster.network.latency.jitter",
+    costs="kuafu.cpu_per_message kuafu.send_cpu load[0].service",
 )
 _NUWA_READS = _list_knobs(
-    capacities="cluster.machine.cores cluster.machine.nic load[0].clients",
-    costs="nuwa.read_cpu kuafu.cpu_per_message cluster.network.latency.nic",
+    capacities="cluster.machine.cores cluster.machine.nic load[0].clients", costs="kuafu.cpu_per_message"
 )
 _NUWA_WRITES = _list_knobs(
     capacities=f"nuwa.log.batch_commands nuwa.log.batch_bytes {_DISK}.write_bandwidth "
     "cluster.machine.nic load[0].clients",
-    costs=f"nuwa.write_cpu nuwa.log.propose_cpu {_DISK}.sync_latency {_LATENCY} "
-    "nuwa.log.send_cpu nuwa.log.accept_cpu zhongkui.check_cpu",
+    costs=f"{_DISK}.sync_latency nuwa.log.send_cpu",
 )
 _JOBS = _list_knobs(
     capacities="cluster.machine.cores cluster.machine.memory fuxi.resources.virtual.slots "
     f"fuxi.schedule.groups[0].maximum {_TASK}.workers",
-    costs=f"{_TASK}.time fuxi.tubo.process_start fuxi.application_master.start",
 )
-_SERVICE = _list_knobs(capacities=f"{_ROLE}.threads load[0].clients", costs=f"{_ROLE}.service load[0].think")
-_TABLES = _list_knobs(
-    capacities="ots.threads cluster.clients.nic load[0].clients",
-    costs=f"ots.cost.read ots.cost.write {_DISK}.sync_latency",
+_SERVICE = _list_knobs(
+    capacities=f"{_ROLE}.threads load[0].clients",
 )
+_TABLES = _list_knobs(capacities="ots.threads cluster.clients.nic load[0].clients", costs=f"{_DISK}.sync_latency")
 _OBJECTS = _list_knobs(
-    capacities=f"oss.admission.threads oss.digest_rate cluster.machine.nic {_DISK}.read_bandwidth load[0].clients",
-    costs="oss.request_cpu ots.cost.read",
+    capacities=f"oss.admission.threads cluster.machine.nic {_DISK}.read_bandwidth load[0].clients",
 )
 _INSTANCES = _list_knobs(capacities="ecs.quota.instances ecs.quota.cores")
-_BOOTS = _list_knobs(capacities=f"{_DISK}.read_bandwidth", costs="ecs.images.linux.boot_cpu")
+_BOOTS = _list_knobs(
+    capacities=f"{_DISK}.read_bandwidth",
+)
 _TRANSACTIONS = _list_knobs(
-    capacities=f"{_DATABASE}.cores {_DATABASE}.admission.threads load[0].clients",
-    costs=f"{_DATABASE}.transactions.statement_cpu {_DATABASE}.transactions.commit_cpu {_DISK}.sync_latency",
+    capacities=f"{_DATABASE}.cores {_DATABASE}.admission.threads load[0].clients", costs=f"{_DISK}.sync_latency"
 )
 _QUERIES = _list_knobs(
     capacities=f"odps.projects.default.queries {_DISK}.read_bandwidth fuxi.schedule.master_share",
-    costs="odps.compile odps.costs.start odps.costs.scan fuxi.application_master.start",
 )
 _PAGES = _list_knobs(
     capacities=f"{_APPLICATION}.threads {_APPLICATION}.instances cluster.clients.nic load[0].clients",
-    costs=f"{_APPLICATION}.pages.home.steps[0].time {_APPLICATION}.pages.home.steps[1].time load[0].think "
-    f"{_APPLICATION}.versions[0].slowdown",
+    costs=f"{_APPLICATION}.versions[0].slowdown",
 )
 
 FAMILIES = (

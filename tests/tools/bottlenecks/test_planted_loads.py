@@ -36,7 +36,7 @@ def plant_key(name: str, key: str) -> Planted:
         ("cached-reads", "pangu.page_cache"),
         ("shuffle", "fuxi.jobs.shuffle.fetches"),
         ("hosts", "cluster.machine.cores"),
-        ("pages", "ace.applications[0].pages.home.steps[0].time"),
+        ("pages", "ace.applications[0].instances"),
     ],
 )
 def test_the_planted_key_is_shown(family: str, key: str) -> None:
@@ -45,5 +45,5 @@ def test_the_planted_key_is_shown(family: str, key: str) -> None:
 
 
 def test_a_key_that_does_not_bind_is_not_shown() -> None:
-    planted = plant_key("batched-jobs", "fuxi.tubo.process_start")
+    planted = plant_key("batched-jobs", "load[0].jobs[0].tasks.work.workers")
     assert not verdict.evaluate(replace(planted, knob=planted.knob._replace(key="cluster.machine.memory"))).is_shown

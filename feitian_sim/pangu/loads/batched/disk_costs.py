@@ -36,7 +36,6 @@ class DiskCosts:
     def __init__(self, sim: Simulation, configs: Sequence[DiskConfig], synced_bytes: float) -> None:
         self._sim = sim
         self._synced_bytes = synced_bytes
-        self._draws = 0
         numbers: dict[int, list[int]] = {}
         for number, config in enumerate(configs):
             numbers.setdefault(id(config), []).append(number)
@@ -44,7 +43,7 @@ class DiskCosts:
         #: By disk: the part of its busy time in which a deeper queue would have used idle channels of an SSD.
         self.spare_ns: FloatArray = np.zeros(len(configs))
 
-    def add_window(self, traffic: Traffic, requests: int, weight: float) -> None:
+    def add_window(self, traffic: Traffic, weight: float) -> None:
         """Add a window in which each request represents ``weight`` requests, before its counters are reset."""
         disks = traffic.disks
         progress = traffic.progress
@@ -53,10 +52,6 @@ class DiskCosts:
         syncs = min(accesses, progress.written_bytes / self._synced_bytes)
         small_read_bytes = max(0, progress.read_bytes - int(carried[disks["read_link"]].sum()))
         small_written_bytes = max(0, progress.written_bytes - int(carried[disks["write_link"]].sum()))
-        # Bulk transfers position without an access. Each positioning takes a draw, which a cached read does not.
-        draws = int(disks["draws"].sum())
-        positionings = min(draws - self._draws, requests + syncs)
-        self._draws = draws
         for config, rows in self._models:
             share = len(rows) / len(disks)
             read_byte_ns = 8 * SECOND / config.read_bandwidth
@@ -67,17 +62,11 @@ class DiskCosts:
             commit_ns = int(disks["commit_ns"][rows].sum())
             if commit_ns:
                 self._sim.costs_ns["disk.commit", ""] += weight * commit_ns
-            seek_ns = max(0.0, int(work_ns.sum()) - commit_ns - share * serial_ns)
-            parallel_seek_ns = 0.0
             if not config.half_duplex:
-                seek_ns = share * (accesses - syncs) * config.seek / config.max_queue_gain
-                parallel_seek_ns = max(0.0, share * positionings * config.seek - seek_ns)
                 access_ns = (serial_ns + (accesses - syncs) * config.seek / config.max_queue_gain) / accesses
                 needed_ns = disks["accesses"][rows] * disks["slowdown"][rows] * access_ns
                 self.spare_ns[rows] += weight * np.maximum(work_ns - needed_ns, 0.0)
             costs_ns = {
-                "disk.seek": seek_ns,
-                "disk.parallel_seek": parallel_seek_ns,
                 "disk.read": share * progress.read_bytes * read_byte_ns,
                 "disk.write": share * progress.written_bytes * write_byte_ns,
                 "disk.sync": share * sync_ns,

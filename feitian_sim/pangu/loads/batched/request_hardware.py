@@ -390,20 +390,10 @@ class RequestHardware:
         self._bytes[used] += (weight * carried[used]).astype(np.int64)
         self._disk_bytes += [int(weight * progress.read_bytes), int(weight * progress.written_bytes)]
         self._note_caches()
-        self._disk_costs.add_window(traffic, requests, weight)
-        self._meter_messages(weight * requests)
+        self._disk_costs.add_window(traffic, weight)
         traffic.links["seek_bytes"][used] = 0
         traffic.links["carried_bytes"][used] = 0
         disks["work_ns"] = disks["commit_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
-
-    def _meter_messages(self, requests: float) -> None:
-        """Meter one round trip between two racks for each request, which is the least that it waits for."""
-        sim = self._datacenter.sim
-        latency = self._datacenter.network.latency
-        sim.counts["load.started_count"] += requests
-        sim.counts["messages_count"] += 2 * requests
-        sim.costs_ns["latency.nic", ""] += 4 * requests * latency.nic
-        sim.costs_ns["latency.rack", ""] += 4 * requests * latency.rack
 
     def measure_spare_s(self) -> dict[str, float]:
         """Return, by name of an SSD, the part of its busy seconds that used no capacity."""

@@ -29,7 +29,7 @@ _LEVELS = {
     "wanted": ("requested", SeriesStyle(BLACK, DOTTED, 0.9)),
     "planned": ("granted", SeriesStyle(BLUE, SOLID)),
     "obtained": ("held by applications", SeriesStyle(GREEN, DASH_DOT)),
-    "used": ("used by processes", SeriesStyle(VERMILLION, DASHED)),
+    "used": ("used by jobs", SeriesStyle(VERMILLION, DASHED)),
 }
 #: Demand above this is cut off; otherwise the other lines would lie at the bottom.
 _MAXIMUM = 3.0

@@ -11,6 +11,7 @@ from typing import Any
 
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.resources import start_lifetime
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint, Identities, Kuafu
@@ -61,7 +62,9 @@ class Guest:
         self._network = network
         self.cores = VirtualCores(sim, owner, record.cores)
         if resource_type := getattr(program, "resource_type", ""):
-            sim.meters[resource_type, f"{record.id}#{record.boot}"] = record.cores, _CoreMeter(self.cores.busy)
+            name = f"{record.id}#{record.boot}"
+            sim.meters[resource_type, name] = record.cores, _CoreMeter(self.cores.busy)
+            start_lifetime(sim, resource_type, name, owner)
         self.memory = GuestMemory(sim, record.memory_bytes)
         self.disks: dict[str, LayeredDisk] = {}
         self.disk_stalls = DiskStalls(sim, record.id)

@@ -75,14 +75,10 @@ class TablePartition:
         """Return the CPU time charged before serving, without slowdowns. Scans are charged later, per row."""
         body, costs = request.body, self._costs
         if isinstance(body, ReadRows):
-            return self._meter_ns("ots.read", costs.read * len(body.keys))
+            return costs.read * len(body.keys)
         if isinstance(body, WriteRows):
-            return self._meter_ns("ots.write", costs.write * len(body.writes))
+            return costs.write * len(body.writes)
         return 0
-
-    def _meter_ns(self, meter: str, cost_ns: int) -> int:
-        self._context.sim.costs_ns[meter, ""] += cost_ns
-        return cost_ns
 
     def serve(self, request: Request, answer: Answer) -> None:
         """Answer a request, now or later."""
@@ -203,7 +199,7 @@ class TablePartition:
             following = high
         wire_bytes = _HEAD_BYTES + sum([row_bytes(key, row) for key, row in rows])
         answered = Answered(True, RowsScanned(tuple(rows), following), wire_bytes)
-        self._context.compute_for_request(self._meter_ns("ots.scan", self._costs.scan * len(rows)), answer, answered)
+        self._context.compute_for_request(self._costs.scan * len(rows)), answer, answered
         return ()
 
     # Writes
@@ -231,7 +227,7 @@ class TablePartition:
         context = self._context
         context.sim.unfinished.end(self._stall_number)
         context.sim.emit(Stall(context.app, context.partition, len(self._stalled), self._stalled_ns))
-        self._meter_ns("ots.stall", len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns)
+        len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns
         stalled, self._stalled = self._stalled, deque()
         for write in stalled:
             self._write(*write)

@@ -121,19 +121,15 @@ class OltpClients:
         waits = WAITS.get(op) if self.config.arrival is None and self.config.terminal_waits else None
         steps = self._draw_steps(worker, op, draws, self._inserted)
         if waits is not None:
-            yield self._think(waits.keying_s * SECOND)
+            yield self._sim.timeout(waits.keying_s * SECOND)
         is_done = True
         try:
             yield from self._clients[worker % len(self._clients)].transaction(steps, op)
         except RdsError as error:
             is_done = error.code == DUPLICATE_KEY
         if waits is not None:
-            yield self._think(waits.think_ns(draws))
+            yield self._sim.timeout(waits.think_ns(draws))
         ended(is_done)
-
-    def _think(self, duration_ns: int) -> object:
-        self._sim.costs_ns["rds.think", ""] += duration_ns
-        return self._sim.timeout(duration_ns)
 
     def _statement(self, letter: str, draws: Stream, inserted: Iterator[int]) -> Statement:
         """Build a statement on a random record; ``letter`` gives its type (:data:`~.mixes.SHAPES`)."""
