@@ -24,7 +24,7 @@ def measure_load(run: MeasuredRun) -> Activity:
     resources = sorted(resource_types(run.scenario.used), key=FLOW_CONTROL.__contains__)
     usages = [_measure_resource(resource, run, related) for resource in resources if run.values.get(metric_id(resource))]
     usages += (_measure_wait(wait, run) for wait in declared if isinstance(wait, Wait))
-    shown = select_used(usage.drop_keys_below(BUSY) for usage in usages)
+    shown = select_used(usages)
     clients = tuple(_list_concurrency_keys(run))
     remarks = []
     if shown and clients and not any(usage.mean_ratio >= FULL for usage in shown):
@@ -42,7 +42,9 @@ def _list_concurrency_keys(run: MeasuredRun) -> Iterator[str]:
 
 
 def _measure_resource(resource: ResourceType, run: MeasuredRun, related: Sequence[RelatedKeys]) -> Usage:
-    keys = (*resource.list_keys(run.scenario), *_list_related_keys(resource.name, run, related))
+    is_busy = round(run.values[metric_id(resource)], 2) >= BUSY
+    capacity_keys = resource.list_keys(run.scenario) if is_busy else ()
+    keys = (*capacity_keys, *_list_related_keys(resource.name, run, related))
     return Usage(
         name=resource.name,
         label=resource.title,

@@ -92,7 +92,7 @@ def find_usage(result, name):
     "event",
     [
         "faults=[{kind: machine-crash, at: 5s, target: {machine: r0/m0}}]",
-        "faults=[{kind: machine-crash, at: 2s, for: 5s, target: {machine: r0/m0}}]",
+        "faults=[{kind: machine-crash, at: 2s, duration: 5s, target: {machine: r0/m0}}]",
     ],
 )
 def test_a_machine_counts_only_while_it_is_up(event):

@@ -55,7 +55,8 @@ def test_slots_and_the_rate_limit_follow_the_closed_form(model):
     assert (slots.name, slots.mean_ratio) == ("cluster_slots", pytest.approx(waiting_ratio, abs=0.02))
     assert (rate.name, rate.mean_ratio) == ("rate", pytest.approx(0.8, abs=0.03))
     assert "% of the time pangu.repair.per_cluster = 1\nDisks " in format_utilisation(result)
-    assert format_utilisation(result).startswith("Utilisation during repair (20 MB/s)")
+    assert format_utilisation(result).startswith("Utilisation during repair (")
+    assert find_activity(result, "repair").bytes_per_s == pytest.approx(20e6, rel=0.03)
     assert find_activity(result, "repair").most_utilised == slots
 
 

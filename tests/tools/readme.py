@@ -21,7 +21,7 @@ from tests.tools.testbed.pairs import Pair
 README = REPOSITORY / "README.md"
 _FIGURE = REPOSITORY / "results" / "reference" / "recovery.svg"
 #: How those paragraphs of a screen start for which the README has no room.
-_OMITTED_PARAGRAPHS = ("In use during the load", "Requests were", "Note ", "Report ")
+_OMITTED_PARAGRAPHS = ("Utilisation during the workloads", "Requests were", "Note ", "Report ")
 
 
 def refresh_outputs() -> None:

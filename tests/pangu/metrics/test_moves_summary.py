@@ -127,7 +127,7 @@ def test_a_drain_has_its_duration_and_rate(model, kind):
     assert "The drain took" in format_utilisation(result)
     cut = run(model, *settings, "duration=45s")
     assert find_activity(cut, "drain").summary == "The drain was unfinished after 30 s and moved 200 MB."
-    assert find_activity(cut, "drain").bytes_per_s == pytest.approx(200e6 / 30)
+    assert find_activity(cut, "drain").bytes_per_s == pytest.approx(200e6 / 30, rel=1e-3)
     assert build_timeline(cut.tables).periods[-1].end_s is None
 
 

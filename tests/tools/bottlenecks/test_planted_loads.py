@@ -36,7 +36,7 @@ def plant_key(name: str, key: str) -> Planted:
         ("cached-reads", "pangu.page_cache"),
         ("shuffle", "fuxi.jobs.shuffle.fetches"),
         ("hosts", "cluster.machine.cores"),
-        ("pages", "ace.applications[0].instances"),
+        ("pages", "ace.applications[0].threads"),
     ],
 )
 def test_the_planted_key_is_shown(family: str, key: str) -> None:

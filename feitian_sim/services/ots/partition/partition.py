@@ -199,7 +199,7 @@ class TablePartition:
             following = high
         wire_bytes = _HEAD_BYTES + sum([row_bytes(key, row) for key, row in rows])
         answered = Answered(True, RowsScanned(tuple(rows), following), wire_bytes)
-        self._context.compute_for_request(self._costs.scan * len(rows)), answer, answered
+        self._context.compute_for_request(self._costs.scan * len(rows), answer, answered)
         return ()
 
     # Writes
@@ -227,7 +227,8 @@ class TablePartition:
         context = self._context
         context.sim.unfinished.end(self._stall_number)
         context.sim.emit(Stall(context.app, context.partition, len(self._stalled), self._stalled_ns))
-        len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns
+        stalled_ns = len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns
+        context.sim.costs_ns["ots.stall", ""] += stalled_ns
         stalled, self._stalled = self._stalled, deque()
         for write in stalled:
             self._write(*write)
