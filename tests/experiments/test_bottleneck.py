@@ -151,11 +151,11 @@ load:
     [
         ((), 60),
         (("load[0].arrival.rate=120/s",), 100),
-        (("load[0].arrival.rate=120/s", "faults=[{kind: machine-crash, at: 5s, target: {machine: r1/m0}}]"), 50),
+        (("load[0].arrival.rate=120/s", "faults=[{kind: machine-crash, at: 5s, target: {machine: r1/m0}}]"), 100),
     ],
 )
 def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tuple[str, ...], percent: int) -> None:
-    """60/s x 10 ms are 60 %, and 120/s saturate the thread. It is idle after a crash."""
+    """60/s x 10 ms are 60 %, and 120/s saturate the thread. It does not count after a crash."""
     ran = run(CALLS, *overrides)
     found = load_bottleneck(ran.metrics)
     assert found is not None
