@@ -27,10 +27,8 @@ load:
 def test_the_seeks_of_a_shuffle_count_once_as_busy_time() -> None:
     """Each of the 900 parts takes one seek of 12.7 ms, and no disk works for longer than the job runs."""
     result = build(load_text(SORT)).run()
-    tables = result.tables
-    names = (tables.column("hardware.metered", name).tolist() for name in tables.columns("hardware.metered"))
-    rows = [row[1:] for row in zip(*names, strict=True)]
-    totals_s = {meter: total for meter, resource, total in rows if not resource}
-    assert totals_s["disk.seek"] == pytest.approx(900 * 0.0127, rel=0.1)
-    busiest_s = max(total for meter, resource, total in rows if meter == "disk" and resource)
+    totals_s = result.tables.lookup("hardware.metered", "meter", "total")
+    transfers_s = totals_s["disk.read"] + totals_s["disk.write"] + totals_s["disk.sync"]
+    assert totals_s["disk"] - transfers_s == pytest.approx(900 * 0.0127, rel=0.1)
+    busiest_s = result.metrics["hardware.busiest_disk_ratio"] * totals_s["measured"]
     assert busiest_s <= result.metrics["fuxi.job_completion_s.mean"]
