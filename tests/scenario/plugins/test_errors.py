@@ -56,7 +56,9 @@ KINDS = {
     "pangu.placement, batched": Kind("pangu.placement:PlacementPolicy", "place", reads(placement=MINE, model="batched")),
     "pangu.rebalance": Kind("pangu.rebalance:Rebalancer", "plan", reads(rebalance={"kind": MINE, "interval": "1s"})),
     "pangu.redundancy": Kind("pangu.redundancy:ErasureCode", "repair_reads", repairs({"kind": MINE, "k": 2, "m": 1})),
-    "pangu.coding.repair_plan": Kind("pangu.recovery.repair_plan:RepairPlan", "route", repairs("rs-2-1", repair_plan=MINE)),
+    "pangu.coding.repair_plan": Kind(
+        "pangu.recovery.repair_plan:RepairPlan", "route", repairs("rs-2-1", repair_plan=MINE)
+    ),
     "pangu.client.replica_selection": Kind(
         "pangu.reads.replica_selection:NearestReplica", "ended", reads(client={"replica_selection": MINE})
     ),
