@@ -32,6 +32,27 @@ ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
          (100.0, "a", True, 50.0, 1, 10.0, 2, 0.2, 1, 0, 0, 3, 1, 0),
          (300.0, "b", True, 100.0, 3, 14.0, 6, 0.4, 3, 1, 2, 0, 2, 2)],
     ),
+    "fuxi.job_started": (
+        ("time_s", "job", "instances"),
+        [(2.0, "a", 1), (2.0, "b", 3), (3.0, "c", 5), (50.0, "b", 3)],
+    ),
+    "fuxi.instance_ended": (
+        ("time_s", "job", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason", "count",
+         "failed", "is_repeat", "on_machine_bytes", "in_rack_bytes", "off_rack_bytes"),
+        [(9.0, "a", "t", 0, 1, "m", 5.0, False, False, "taken back", 1, False, False, 0, 0, 0),
+         (99.0, "a", "t", 0, 2, "m", 9.0, True, False, "", 1, False, False, 3, 1, 0),
+         (40.0, "b", "t", 0, 1, "m", 5.0, True, False, "", 1, False, False, 0, 2, 0),
+         (50.0, "b", "t", 0, 1, "m", 5.0, True, False, "", 1, False, True, 0, 2, 0),
+         (90.0, "b", "t", 1, 101, "m", 50.0, True, False, "", 1, False, False, 0, 0, 2),
+         (90.0, "b", "t", 1, 102, "m", 80.0, False, True, "raced", 1, False, False, 0, 0, 0),
+         (90.0, "b", "t", 2, 101, "m", 50.0, False, False, "raced", 1, False, False, 0, 0, 0),
+         (90.0, "b", "t", 2, 102, "m", 80.0, True, True, "", 1, False, False, 0, 0, 0)],
+    ),
+    "fuxi.instance_abandoned": (
+        ("time_s", "job", "task", "instance", "attempt", "machine", "started_s", "ended_s", "backup", "reason", "count",
+         "failed"),
+        [(300.0, "b", "t", 1, 1, "m", 5.0, 50.0, False, "worker lost without a JobMaster", 1, True)],
+    ),
     "fuxi.task_phases": (
         ("time_s", "job", "read_s", "compute_s", "write_s", "wait_s", "start_s", "shuffle_s", "other_s"),
         [(100.0, "a", 10.0, 20.0, 10.0, 0, 0, 0, 0), (300.0, "b", 50.0, 0.0, 10.0, 0, 0, 0, 0)],

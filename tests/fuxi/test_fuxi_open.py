@@ -67,7 +67,7 @@ def test_a_job_without_a_master_counts_in_how_long_masters_take_to_start() -> No
     started = ("time_s app machine attempt waited_s", [(2.0, "l.a", "m", 1, 2.0)])
     found = measured(app_submitted=SUBMITTED, app_started=started, app_ended=ENDED)
     assert found["fuxi.job_master_start_s.max"] == 50
-    job_started = ("time_s job attempt", [(51.0, "l.b", 1)])
+    job_started = ("time_s job attempt instances", [(51.0, "l.b", 1, 1)])
     found = measured(app_submitted=SUBMITTED, app_started=started, app_ended=ENDED, job_started=job_started)
     assert found["fuxi.job_master_start_s.max"] == 2
 
@@ -199,7 +199,7 @@ def test_a_job_in_flight_counts_also_if_no_fuxi_master_saw_its_job_master_start(
     sim, reported = Simulation(seed=1), list[str]()
     jobs = ("a", "b")
     servers = {
-        job: SimpleNamespace(core=object(), emit_open=partial(reported.append, job), emit_phases=lambda: None)
+        job: SimpleNamespace(core=object(), emit_open=partial(reported.append, job), emit_stopped=lambda: None)
         for job in jobs
     }
     QueueSampling(sim, cast(Any, servers))

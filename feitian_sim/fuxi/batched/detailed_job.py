@@ -14,6 +14,7 @@ import numpy as np
 from feitian_sim.fuxi.batched.instance_data import InstanceData
 from feitian_sim.fuxi.batched.limits import moves_data
 from feitian_sim.fuxi.batched.uniform_job import UniformJob
+from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore, CheckpointWriter
 from feitian_sim.fuxi.job.effects import Effects, Order
 from feitian_sim.fuxi.job.instance_sizes import sizes_of
@@ -74,7 +75,7 @@ class DetailedJob:
             self._builder = WorkBuilder(
                 plan.name, self.core, storage.shuffles, contents={}, call_ns=0, draws=self._failures
             )
-        self._record = JobRecorder(cell.sim, plan.name, self.core, cell.machines.hardware)
+        self._record = JobRecorder(cell.sim, plan.name, self.core, cell.machines.hardware, AttemptHistory())
         self._checkpoints = CheckpointStore(plan.tasks)
         self._programs = [
             task.program if task.program and isinstance(task.program, MayFail) else None for task in plan.tasks
@@ -198,7 +199,8 @@ class DetailedJob:
     def stop(self) -> None:
         """Stop all workers of a job that has ended."""
         self._is_stopped = True
-        self._record.close_logs()
+        if not self.core.is_over:
+            self._record.stopped(self._scheduled, 0)
         for worker in list(self.core.pool.workers.values()):
             self.core.pool.stop(worker)
         self._stop_workers(self.core.take_effects())

@@ -47,6 +47,7 @@ class JobApplication:
     def _ended(self, _: int, fact: AppEnded) -> None:
         self.servers.pop(fact.app, None)
         self.cell.checkpoints.pop(fact.app, None)
+        self.cell.histories.pop(fact.app, None)
 
     def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
         """The reason why a job cannot run in this cell; empty if it can."""
@@ -101,7 +102,7 @@ class QueueSampling:
         self._waiting.pop(fact.app, None)
         self._running.pop(fact.app, None)
         if server := self._ready.pop(fact.app, None):
-            server.emit_phases()
+            server.emit_stopped()
         self._launched.pop(fact.app, None)
 
     def _job_launched(self, _: int, fact: JobLaunched) -> None:
@@ -112,7 +113,7 @@ class QueueSampling:
         server = self._servers.get(fact.job)
         if server is not None and server.core is not None:
             if (previous := self._ready.get(fact.job, server)) is not server:
-                previous.emit_phases()
+                previous.emit_replaced()
             self._ready[fact.job] = server
 
     def _sample(self) -> None:

@@ -55,6 +55,7 @@ class Attempt(NamedTuple):
     ended_ns: int
     held_ns: int = -1
     output: Any = None
+    failed: bool = False
 
 
 @dataclass(slots=True)
@@ -72,6 +73,8 @@ class Effects(WorkerEffects[int]):
     polls: tuple[int, ...] = ()
     #: Events, for facts.
     attempts: list[Attempt] = field(default_factory=list)
+    #: Attempts whose workers were stopped, each with its machine and the time at which it started.
+    stopped: list[tuple[Piece, int, int]] = field(default_factory=list)
     committed: list[Piece] = field(default_factory=list)
     lost: list[Piece] = field(default_factory=list)
     tasks_started: list[int] = field(default_factory=list)

@@ -66,7 +66,7 @@ class TaskEnded(Fact):
 
 @fact("fuxi.job_ended")
 class JobEnded(Fact):
-    """A JobMaster reports that its job has ended.
+    """A JobMaster reports that its job has ended, with its own totals (``fuxi.job_interrupted`` has earlier ones).
 
     ``worker_start_ns`` is the mean time from a worker's start command until it is ready. ``instance_overhead_ns`` is the
     mean difference between a task instance's duration as seen by the JobMaster and by the worker. ``critical_ns`` is the
@@ -137,6 +137,44 @@ class JobOpen(Fact):
     is_backing_off: bool = False
 
 
+@fact("fuxi.job_interrupted", canonical=False)
+class JobInterrupted(Fact):
+    """The totals of a JobMaster that did not end its job: a successor is ready, or the job was stopped.
+
+    The columns are those of ``fuxi.job_open``.
+    """
+
+    job: str
+    attempt: int
+    attempts: int
+    workers: int
+    worker_start_ns: int
+    instance_overhead_ns: int
+    scheduled: int
+    deciding_ns: int
+
+
+@fact("fuxi.instance_abandoned", canonical=False)
+class InstanceAbandoned(Fact):
+    """An attempt whose end no JobMaster saw; emitted when the job or the run ends.
+
+    The attempt was lost while its job had no JobMaster, or was stopped with its worker or its job. ``ended_ns`` is when
+    the next JobMaster was ready, or the time of the stop. The other columns are those of ``fuxi.instance_ended``.
+    """
+
+    job: str
+    task: str
+    instance: int
+    attempt: int
+    machine: str
+    started_ns: int
+    ended_ns: int
+    backup: bool
+    reason: str
+    failed: bool
+    count: int = 1
+
+
 @fact("fuxi.instance_open", canonical=False)
 class InstanceOpen(Fact):
     """A task instance attempt that is still running when the simulation ends; ``count`` as in ``fuxi.instance_ended``."""
@@ -169,6 +207,14 @@ class InstanceEnded(Fact):
     backup: bool
     reason: str
     count: int = 1
+    #: Whether its program or its worker failed, as opposed to being stopped, or losing its machine or its input.
+    failed: bool = False
+    #: Whether the attempt has an earlier row, as when a worker sends its result again to a new JobMaster.
+    is_repeat: bool = False
+    #: What a successful attempt read from files: on its machine, elsewhere in its rack, and in other racks.
+    on_machine_bytes: int = 0
+    in_rack_bytes: int = 0
+    off_rack_bytes: int = 0
 
 
 @fact("fuxi.phases", canonical=False, detail=True)

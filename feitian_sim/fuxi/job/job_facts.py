@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
+from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.data_program import DataProgram
-from feitian_sim.fuxi.job.effects import Attempt, Effects, Order
+from feitian_sim.fuxi.job.effects import Attempt, Effects, Order, Piece
 from feitian_sim.fuxi.job.facts import (
     BadMachineFound,
+    InstanceAbandoned,
     InstanceCommitted,
     InstanceDispatched,
     InstanceDrawn,
@@ -17,6 +19,7 @@ from feitian_sim.fuxi.job.facts import (
     InstanceRestored,
     JobDecisions,
     JobEnded,
+    JobInterrupted,
     JobLaunched,
     JobOpen,
     JobStarted,
@@ -32,21 +35,29 @@ from feitian_sim.fuxi.job.instance_table import COMMITTED, NONE
 from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.phase_log import Phase, PhaseLog
-from feitian_sim.fuxi.job.task_master import TaskMaster
+from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
 from feitian_sim.fuxi.trace_facts import amounts_of
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.reads.locality import ReadLocality
 
+#: Reasons in ``fuxi.instance_abandoned``.
+_STOPPED = "stopped"
+_WORKER_LOST = "worker lost without a JobMaster"
+_NOTHING_READ = ReadLocality()
+
 
 class JobRecorder:
     """Emits the facts for one incarnation of a job's JobMaster."""
 
-    def __init__(self, sim: Simulation, app: str, core: JobMaster, machines: Sequence[Machine]) -> None:
+    def __init__(
+        self, sim: Simulation, app: str, core: JobMaster, machines: Sequence[Machine], history: AttemptHistory
+    ) -> None:
         self._sim = sim
         self._app = app
         self._core = core
         self._machines = machines
+        self._history = history
         self._started_ns = sim.now
         self._is_launched = False
         # The task of each worker that is not ready yet, and when it was requested.
@@ -143,7 +154,7 @@ class JobRecorder:
                 self._log_start(worker.number)
         self._sim.emit(self._logs.pop(number).summarize(self._app, task.plan, self._sim.now))
 
-    def close_logs(self) -> None:
+    def _close_logs(self) -> None:
         """Emit the phases of the unfinished tasks, because the job, this incarnation or the run has ended."""
         for number in list(self._logs):
             self._close_log(number)
@@ -179,8 +190,11 @@ class JobRecorder:
         self._log(number, Phase.COMPUTE, started_ns, self._sim.now)
         self._measured += 1
         task = self._core.plan.tasks[number].name
+        is_backup = order.piece in self._history.backups
         self._sim.emit(
-            InstanceEnded(self._app, task, instance, attempt, self._machines[machine].name, started_ns, True, False, "")
+            InstanceEnded(
+                self._app, task, instance, attempt, self._machines[machine].name, started_ns, True, is_backup, ""
+            )
         )
 
     def effects(self, effects: Effects) -> None:
@@ -205,8 +219,13 @@ class JobRecorder:
             self._is_launched = True
             self._sim.emit(JobLaunched(self._app))
         wants, incarnation = self._sim.facts.wants, self._core.attempt
+        for order in effects.dispatches:
+            if order.backup:
+                self._history.backups.add(order.piece)
         if effects.attempts:
             self._attempts(effects.attempts)
+        for piece, place, started_ns in effects.stopped:
+            self._leave_behind(piece, place, started_ns, _STOPPED)
         if effects.committed and wants(InstanceCommitted):
             for number, instance, attempt in effects.committed:
                 self._sim.emit(
@@ -233,24 +252,108 @@ class JobRecorder:
 
     def _attempts(self, attempts: Iterable[Attempt]) -> None:
         facts = self._sim.facts
-        ended, phases = facts.wants(InstanceEnded), facts.wants(InstancePhases)
-        for number, instance, attempt, place, started_ns, ok, backup, reason, ended_ns, held_ns, output in attempts:
-            task = self._core.tasks[number].plan.name
+        history = self._history
+        for attempt in attempts:
+            task = self._core.tasks[attempt.task].plan.name
+            output = attempt.output
+            read = _NOTHING_READ
             if isinstance(output, InstanceOutput):
-                self._add_phases(number, instance, started_ns, held_ns, output)
-                if phases:
+                self._add_phases(attempt.task, attempt.instance, attempt.started_ns, attempt.held_ns, output)
+                read = output.locality or read
+                if facts.wants(InstancePhases):
                     times = (output.read_ns, output.shuffle_ns, output.compute_ns, output.write_ns)
-                    self._sim.emit(InstancePhases(self._app, task, instance, *times))
+                    self._sim.emit(InstancePhases(self._app, task, attempt.instance, *times))
             else:
-                self._log(number, Phase.OTHER, started_ns, ended_ns)
-            if ended:
-                machine = self._machines[place].name
-                reported = InstanceEnded(self._app, task, instance, attempt, machine, started_ns, ok, backup, reason)
-                facts.emit_at(ended_ns, reported)
+                self._log(attempt.task, Phase.OTHER, attempt.started_ns, attempt.ended_ns)
+            if facts.wants(InstanceEnded):
+                piece = (attempt.task, attempt.instance, attempt.attempt)
+                ended = InstanceEnded(
+                    job=self._app,
+                    task=task,
+                    instance=attempt.instance,
+                    attempt=attempt.attempt,
+                    machine=self._machines[attempt.machine].name,
+                    started_ns=attempt.started_ns,
+                    ok=attempt.ok,
+                    backup=piece in history.backups,
+                    reason=attempt.reason,
+                    failed=attempt.failed,
+                    is_repeat=piece in history.reported,
+                    on_machine_bytes=read.on_machine_bytes,
+                    in_rack_bytes=read.in_rack_bytes,
+                    off_rack_bytes=read.off_rack_bytes,
+                )
+                history.reported.add(piece)
+                facts.emit_at(attempt.ended_ns, ended)
+
+    def _list_running(self) -> Iterator[tuple[Piece, Worker]]:
+        """Yield the attempts that run as far as this JobMaster knows, and whose end no other JobMaster has seen."""
+        for worker in self._core.pool.workers.values():
+            piece = (worker.task, worker.instance, worker.attempt)
+            if worker.instance != NONE and piece not in self._history.reported:
+                yield piece, worker
+
+    def _leave_behind(self, piece: Piece, place: int, started_ns: int, reason: str) -> None:
+        """Note how an attempt ended, in case no JobMaster reports its end."""
+        number, instance, attempt = piece
+        self._history.left_behind[piece] = InstanceAbandoned(
+            job=self._app,
+            task=self._core.tasks[number].plan.name,
+            instance=instance,
+            attempt=attempt,
+            machine=self._machines[place].name,
+            started_ns=started_ns,
+            ended_ns=self._sim.now,
+            backup=piece in self._history.backups,
+            reason=reason,
+            failed=reason == _WORKER_LOST,
+        )
+
+    def _emit_abandoned(self) -> None:
+        history = self._history
+        for piece, abandoned in history.left_behind.items():
+            if piece not in history.reported:
+                history.reported.add(piece)
+                self._sim.emit(abandoned)
+
+    def _stop_attempts(self) -> None:
+        """Emit the attempts that have no fact yet, because the job has ended."""
+        for piece, worker in self._list_running():
+            self._leave_behind(piece, worker.machine, worker.given_ns, _STOPPED)
+        self._emit_abandoned()
+
+    def replaced(self, scheduled: int, deciding_ns: int) -> None:
+        """Emit the phases and totals of a JobMaster whose successor is ready, and note the attempts that it leaves."""
+        self._emit_interrupted(scheduled, deciding_ns)
+        for piece, worker in self._list_running():
+            reason = _WORKER_LOST if self._machines[worker.machine].up else "machine lost"
+            self._leave_behind(piece, worker.machine, worker.given_ns, reason)
+
+    def stopped(self, scheduled: int, deciding_ns: int) -> None:
+        """Emit the phases, totals and remaining attempts of a job that the FuxiMaster has ended."""
+        self._emit_interrupted(scheduled, deciding_ns)
+        self._stop_attempts()
+
+    def _emit_interrupted(self, scheduled: int, deciding_ns: int) -> None:
+        self._close_logs()
+        sums = self._sums()
+        self._sim.emit(
+            JobInterrupted(
+                job=self._app,
+                attempt=self._core.attempt,
+                attempts=sums["attempts"],
+                workers=sums["workers"],
+                worker_start_ns=sums["worker_start_ns"],
+                instance_overhead_ns=sums["instance_overhead_ns"],
+                scheduled=scheduled,
+                deciding_ns=deciding_ns,
+            )
+        )
 
     def ended(self, ok: bool, reason: str, snapshots: int) -> None:
         """Emit ``JobEnded`` with the job's outcome and totals."""
-        self.close_logs()
+        self._close_logs()
+        self._stop_attempts()
         core = self._core
         computed = [self._compute_ns(task) for task in core.tasks]
         self._sim.emit(
@@ -310,13 +413,21 @@ class JobRecorder:
                 **self._sums(),
             )
         )
-        self.close_logs()
-        for worker in core.pool.workers.values():
-            if worker.instance != NONE:
-                task = core.tasks[worker.task]
-                is_backup = task.backups.get(worker.instance) == worker.number
-                what = (worker.instance, worker.attempt, self._machines[worker.machine].name, worker.given_ns, is_backup)
-                self._sim.emit(InstanceOpen(self._app, task.plan.name, *what))
+        self._close_logs()
+        for piece, worker in self._list_running():
+            self._history.reported.add(piece)
+            self._sim.emit(
+                InstanceOpen(
+                    job=self._app,
+                    task=core.tasks[worker.task].plan.name,
+                    instance=worker.instance,
+                    attempt=worker.attempt,
+                    machine=self._machines[worker.machine].name,
+                    started_ns=worker.given_ns,
+                    backup=piece in self._history.backups,
+                )
+            )
+        self._emit_abandoned()
 
     def decisions(self, scheduled: int, deciding_ns: int) -> None:
         """Emit how many instances were scheduled, and how long it took to decide."""

@@ -324,9 +324,21 @@ class JobMaster:
                 self._ended_well(task, machine, result, worker, now_ns)
             else:
                 self._ended_badly(task, machine, result, worker, now_ns)
-            started_ns, ok, reason, output = result.started_ns, result.ok, result.reason, result.output
             pool.effects.attempts.append(
-                Attempt(number, instance, attempt, machine, started_ns, ok, backup, reason, ended_ns, held_ns, output)
+                Attempt(
+                    task=number,
+                    instance=instance,
+                    attempt=attempt,
+                    machine=machine,
+                    started_ns=result.started_ns,
+                    ok=result.ok,
+                    backup=backup,
+                    reason=result.reason,
+                    ended_ns=ended_ns,
+                    held_ns=held_ns,
+                    output=result.output,
+                    failed=not result.ok and result.reason != INPUT_LOST,
+                )
             )
             if worker is not None and worker.number in pool.workers:
                 if worker.ahead:
@@ -540,7 +552,9 @@ class JobMaster:
         if had is not None:
             instance, attempt = had
             self.effects.attempts.append(
-                Attempt(task.number, instance, attempt, worker.machine, given_ns, False, backup, reason, now_ns)
+                Attempt(
+                    task.number, instance, attempt, worker.machine, given_ns, False, backup, reason, now_ns, failed=failed
+                )
             )
             task.back_off(instance, now_ns)
             if failed:

@@ -12,6 +12,7 @@ from typing import Any
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.server import AppMasterServer
+from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore
 from feitian_sim.fuxi.job.data_program import JobCommitter
 from feitian_sim.fuxi.job.effects import Effects
@@ -50,6 +51,7 @@ class JobServer(AppMasterServer):
         self._cell = cell
         self._plan = plan
         self._checkpoints = cell.checkpoints.setdefault(self._app, CheckpointStore(plan.tasks))
+        self._history = cell.histories.setdefault(self._app, AttemptHistory())
         self._machines = host.datacenter.machines
         # The job's inputs, and the previous attempt's snapshot; known once startup has finished.
         self._splits: list[list[Split]] | None = None
@@ -123,7 +125,7 @@ class JobServer(AppMasterServer):
             self._host.config.call,
             draws.child("failures"),
         )
-        self._record = JobRecorder(self._sim, self._app, core, self._machines)
+        self._record = JobRecorder(self._sim, self._app, core, self._machines, self._history)
         if self._attempt == 1 and not self._held:
             core.start(self._sim.now)
             self._record.planned()
@@ -342,9 +344,15 @@ class JobServer(AppMasterServer):
         self.link.end(ok, reason)
         self._file.close()
 
-    def emit_phases(self) -> None:
-        """Emit where the time of the unfinished tasks went, because this master is replaced or its job has ended."""
-        self._record.close_logs()
+    def emit_replaced(self) -> None:
+        """Emit what this JobMaster has done, because its successor is ready."""
+        if not self._has_ended:
+            self._record.replaced(self.calls.scheduled, self.calls.deciding_ns)
+
+    def emit_stopped(self) -> None:
+        """Emit what this JobMaster has done, if the FuxiMaster has ended the job without it."""
+        if not self._has_ended:
+            self._record.stopped(self.calls.scheduled, self.calls.deciding_ns)
 
     def emit_open(self) -> None:
         """At the end of the run, emit the job's progress, unless it has ended or has not started.

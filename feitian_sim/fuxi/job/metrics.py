@@ -7,16 +7,20 @@ answered.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
+from operator import itemgetter
 
 import numpy as np
 
+from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
 from feitian_sim.hardware.metrics import JOULES_PER_KWH
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, ratio, rows
 
 _JOB, _OPEN, _DECISIONS, _PHASES = "fuxi.job_ended", "fuxi.job_open", "fuxi.job_decisions", "fuxi.task_phases"
 _ENDED, _SUBMITTED, _STARTED = "fuxi.app_ended", "fuxi.app_submitted", "fuxi.app_started"
+_INTERRUPTED = "fuxi.job_interrupted"
 #: The threshold of the bounded slowdown. Source: Feitelson et al., Theory and practice in parallel job scheduling, 1997.
 _SHORT_JOB_S = 10.0
 
@@ -165,13 +169,20 @@ def _time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] =
     return _with_open(tables, np.array(waits) if started and since else None, lasted)
 
 
+def _list_totals(tables: Tables, *, with_open: bool = True) -> list[Mapping[str, Column]]:
+    """Return the totals of all JobMasters of the jobs that ended after the warm-up, and optionally of the open jobs."""
+    last = [columns for columns in (tables.settled(_JOB), tables.columns(_OPEN) if with_open else {}) if columns]
+    earlier = rows(tables.columns(_INTERRUPTED), job=tuple(job for columns in last for job in columns["job"].tolist()))
+    return [*last, earlier] if earlier else last
+
+
 def _mean(column: str, weight: str, *, with_open: bool = True) -> Callable[[Tables], float | None]:
-    """Return a metric that averages the per-job means in ``column``, weighted by the counts in ``weight``."""
+    """Return a metric that averages the JobMasters' means in ``column``, weighted by the counts in ``weight``."""
 
     def measured(tables: Tables) -> float | None:
-        found = [tables.settled(_JOB), tables.columns(_OPEN) if with_open else {}]
-        total = sum(float(np.sum(columns[weight])) for columns in found if columns)
-        summed = sum(float(np.sum(columns[column] * columns[weight])) for columns in found if columns)
+        found = _list_totals(tables, with_open=with_open)
+        total = sum(float(np.sum(columns[weight])) for columns in found)
+        summed = sum(float(np.sum(columns[column] * columns[weight])) for columns in found)
         return ratio(summed, total)
 
     return measured
@@ -188,7 +199,7 @@ def _worker_start(tables: Tables) -> Measured:
         return AtLeast(lasted_s / starting)
     if lasted_s <= mean * starting:
         return mean
-    up = sum(float(np.sum(columns["workers"])) for columns in (tables.settled(_JOB), still) if columns)
+    up = sum(float(np.sum(columns["workers"])) for columns in _list_totals(tables))
     return AtLeast((mean * up + lasted_s) / (up + starting))
 
 
@@ -205,22 +216,28 @@ def _overhead(tables: Tables) -> Measured:
 
 
 def _deciding(tables: Tables) -> Measured:
-    columns, still = tables.settled(_DECISIONS), tables.columns(_OPEN)
-    so_far = dict(zip(still["job"].tolist(), still["deciding_s"].tolist(), strict=True)) if still else {}
-    return _with_open(tables, columns["deciding_s"] if columns else None, so_far)
+    earlier_s: defaultdict[str, float] = defaultdict(float)
+    for job, time_s in zip(tables.column(_INTERRUPTED, "job"), tables.column(_INTERRUPTED, "deciding_s"), strict=True):
+        earlier_s[job] += time_s
+    ended = tables.settled(_DECISIONS)
+    ended_s = ended["deciding_s"] + [earlier_s[job] for job in ended["job"]] if ended else None
+    so_far = {job: time_s + earlier_s[job] for job, time_s in tables.lookup(_OPEN, "job", "deciding_s").items()}
+    return _with_open(tables, ended_s, so_far)
 
 
 # Sums over instances
 
 
-def _total(tables: Tables, *names: str) -> float | None:
-    """The sum of columns over all jobs, whether they have ended or not."""
-    found = [columns for columns in (tables.columns(_JOB), tables.columns(_OPEN)) if columns]
-    return float(sum(np.sum(columns[name]) for columns in found for name in names)) if found else None
+def _count_instances(tables: Tables) -> float | None:
+    instances = tables.lookup("fuxi.job_started", "job", "instances")
+    return float(sum(instances.values())) if instances else None
 
 
-def _summed(column: str) -> Callable[[Tables], float | None]:
-    return lambda tables: _total(tables, column)
+def _count_attempts(select: Callable[[Mapping[str, Column]], Column | slice], tables: Tables) -> float | None:
+    """Count the attempts in the rows that ``select`` chooses; no value if no JobMaster has started."""
+    if attempts := read_attempts(tables):
+        return float(np.sum(attempts["count"][select(attempts)]))
+    return 0.0 if tables.count("fuxi.job_started") else None
 
 
 def _work(total: Callable[[Tables], float | None], tables: Tables) -> Measured:
@@ -229,27 +246,22 @@ def _work(total: Callable[[Tables], float | None], tables: Tables) -> Measured:
     return AtLeast(found) if found is not None and any(job not in steady for job in open_jobs(tables)) else found
 
 
-def _reruns(tables: Tables) -> float | None:
-    columns = tables.columns(_JOB)
-    if not columns:
-        return None
-    # Of a job that failed or is open, it is unknown which instances had a first attempt.
-    well = rows(columns, ok=True)
-    # The attempts are those of the last JobMaster, which does not start what it took over from the one before.
-    committed, adopted = (tables.lookup("fuxi.job_started", "job", column) for column in ("committed", "adopted"))
-    taken_over = np.array([committed.get(job, 0) + adopted.get(job, 0) for job in well["job"].tolist()])
-    return float(np.sum(np.maximum(well["attempts"] - well["backups"] - (well["instances"] - taken_over), 0)))
-
-
 def _preempted(tables: Tables) -> Measured:
     if not _has_jobs(tables):
         return None
-    return float(np.sum(rows(tables.columns("fuxi.instance_ended"), reason="taken back").get("count", ())))
+    return _count_attempts(lambda attempts: attempts["reason"] == "taken back", tables) or 0.0
 
 
 def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
     places = ("on_machine_bytes", "in_rack_bytes", "off_rack_bytes")
-    counts = {place: int(tables.settled_total(_JOB, place) + tables.total(_OPEN, place)) for place in places}
+    attempts = tables.columns("fuxi.instance_ended")
+    if not attempts:
+        return None
+    early = {job for job, time_s in tables.lookup(_JOB, "job", "time_s").items() if time_s < tables.warmup_s}
+    is_counted = ~attempts["is_repeat"]
+    if early:
+        is_counted &= [job not in early for job in attempts["job"].tolist()]
+    counts = {place: int(np.sum(attempts[place], where=is_counted)) for place in places}
     return ratio(sum(counts[place] for place in columns), sum(counts.values()))
 
 
@@ -263,9 +275,10 @@ def _phase(column: str, tables: Tables) -> Measured:
 
 
 def _scheduled(tables: Tables) -> float | None:
-    if not tables.count(_DECISIONS) and not tables.count(_OPEN):
+    if not any(tables.count(kind) for kind in (_DECISIONS, _OPEN, _INTERRUPTED)):
         return None
-    return tables.total(_DECISIONS, "instances") + tables.total(_OPEN, "scheduled")
+    last = tables.total(_DECISIONS, "instances") + tables.total(_OPEN, "scheduled")
+    return last + tables.total(_INTERRUPTED, "scheduled")
 
 
 _PARTS = {
@@ -431,16 +444,17 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.instances_count",
         "",
-        "Instances of all jobs whose JobMaster has started (fuxi.job_ended, fuxi.job_open).",
-        _summed("instances"),
+        "Instances of all jobs whose JobMaster has started (fuxi.job_started).",
+        _count_instances,
         label="task instances",
         category="total",
     ),
     Metric(
         "fuxi.attempts_count",
         "",
-        "Attempts to run these instances that the last JobMaster of each job started, retries and backups included.",
-        partial(_work, _summed("attempts")),
+        "Attempts to run task instances under any JobMaster, reruns and backups included (fuxi.instance_ended, "
+        "fuxi.instance_abandoned, fuxi.instance_open).",
+        partial(_work, partial(_count_attempts, lambda _: slice(None))),
         label="task attempts",
         category="total",
         better="lower",
@@ -448,9 +462,8 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.reruns_count",
         "",
-        "Attempts beyond the first of each instance, backups not counted, of all jobs that succeeded (fuxi.job_ended). "
-        "Only those that the last JobMaster of a job started are known.",
-        partial(_work, _reruns),
+        "Attempts beyond the first of each task instance, backups not counted (fuxi.attempts_count).",
+        partial(_work, partial(_count_attempts, mark_reruns)),
         label="task reruns",
         category="total",
         better="lower",
@@ -469,8 +482,9 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.attempts_failed_count",
         "",
-        "Attempts of these instances that failed.",
-        _summed("failed"),
+        "Attempts whose program failed or whose worker died, also while the job had no JobMaster (fuxi.attempts_count). "
+        "Attempts that were stopped, or lost their machine or their input, do not count.",
+        partial(_count_attempts, itemgetter("failed")),
         label="failed task attempts",
         category="failure",
         better="lower",
@@ -478,8 +492,8 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.backups_count",
         "",
-        "Backup instances that were started for these instances.",
-        partial(_work, _summed("backups")),
+        "Attempts that were started as backups of slow task instances (fuxi.attempts_count).",
+        partial(_work, partial(_count_attempts, itemgetter("backup"))),
         label="backup task instances",
         category="total",
         headline=True,
@@ -487,8 +501,8 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.machine_local_ratio",
         "ratio",
-        "Share of the bytes that finished instances read from files which did not cross the network (fuxi.job_ended, "
-        "fuxi.job_open), without the jobs that ended during the warm-up.",
+        "Share of the bytes that finished instances read from files which did not cross the network "
+        "(fuxi.instance_ended), without the jobs that ended during the warm-up.",
         partial(_near, ("on_machine_bytes",)),
         label="machine-local input bytes",
         category="share",
@@ -498,8 +512,8 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.rack_local_ratio",
         "ratio",
-        "Share of the bytes that finished instances read from files which did not leave their rack (fuxi.job_ended, "
-        "fuxi.job_open), without the jobs that ended during the warm-up.",
+        "Share of the bytes that finished instances read from files which did not leave their rack "
+        "(fuxi.instance_ended), without the jobs that ended during the warm-up.",
         partial(_near, ("on_machine_bytes", "in_rack_bytes")),
         label="rack-local input bytes",
         category="share",
@@ -520,7 +534,7 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.job_decision_s",
         "s",
-        "Simulated time that the JobMaster of each job spent deciding which worker gets which instance, waiting for a "
+        "Simulated time that the JobMasters of each job spent deciding which worker gets which instance, waiting for a "
         "core included; simultaneous decisions count once (fuxi.job_decisions). Over jobs that ended after the warm-up; "
         "a job that had not ended counts with its time so far (fuxi.job_open).",
         _deciding,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.fuxi.config.jobs import JobConfig
+from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore
 from feitian_sim.fuxi.job.data_program import Content
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
@@ -23,3 +24,5 @@ class JobCell:
         self.files: dict[str, Content] = {}
         #: The checkpoints of each job that has not ended.
         self.checkpoints: dict[str, CheckpointStore] = {}
+        #: The attempts of each job that has not ended, for its facts.
+        self.histories: dict[str, AttemptHistory] = {}

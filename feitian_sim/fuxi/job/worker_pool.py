@@ -137,6 +137,8 @@ class WorkerPool:
         """Stop a worker and release its resources."""
         self.released(worker)
         self.forget(worker)
+        if worker.instance != NONE:
+            self.effects.stopped.append(((worker.task, worker.instance, worker.attempt), worker.machine, worker.given_ns))
         self._tasks[worker.task].drop(worker)
         self.effects.stops.setdefault((worker.machine, worker.task), []).append(worker.number)
         self.touched[worker.task] = None

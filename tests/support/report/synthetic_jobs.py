@@ -175,11 +175,13 @@ def _jobs(chance: np.random.Generator, tasks: int) -> dict[str, dict[str, Column
     ran_s = [*chance.gamma(4, 40, len(names)).tolist(), 290.0, 700.0]
     ends = [(took_s, app, True, "", took_s) for app, took_s in zip(apps, ran_s, strict=True)]
     critical = [(took_s, app, took_s / (1.0 + number % 4)) for number, (took_s, app, *_) in enumerate(ends)]
+    reported: tuple[str, ...]
     reported = ("time_s", "job", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason")
+    reported += ("count", "failed", "is_repeat")
     return {
         "fuxi.task_started": _columns(("time_s", "job", "task", "instances", "after"), started),
         "fuxi.task_ended": _columns(("time_s", "job", "task"), ended),
-        "fuxi.instance_ended": _columns(reported, sorted(attempts)),
+        "fuxi.instance_ended": _columns(reported, [(*row, 1, False, False) for row in sorted(attempts)]),
         "fuxi.app_submitted": _columns(("time_s", "app", "app_kind", "user"), [(0.0, app, "job", "u") for app in apps]),
         "fuxi.job_ended": _columns(("time_s", "job", "critical_s"), critical),
         "fuxi.app_ended": _columns(("time_s", "app", "ok", "reason", "ran_s"), ends),

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import among, peek
-from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.kernel.measures.tables import Column
 
 if TYPE_CHECKING:
@@ -47,8 +47,13 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
     started, ended = _of_job(run, STARTED, job), _of_job(run, ENDED, job)
     ends = dict(zip(_texts(ended, "task"), ended["time_s"].tolist(), strict=True)) if ended else {}
     tasks: dict[str, ShownTask] = {}
-    rows = (_texts(started, "task"), started["instances"].tolist(), _texts(started, "after"), started["time_s"].tolist())
-    for name, instances, after, time_s in zip(*rows, strict=True):
+    columns = (
+        _texts(started, "task"),
+        started["instances"].tolist(),
+        _texts(started, "after"),
+        started["time_s"].tolist(),
+    )
+    for name, instances, after, time_s in zip(*columns, strict=True):
         # After a failover a task is started again: the first start counts.
         if name not in tasks:
             others = tuple(other for other in after.split(",") if other)
@@ -62,13 +67,12 @@ def attempts_of(run: Tables, job: str) -> dict[str, Column]:
 
 
 def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Return all task attempts of the job; ``is_open`` marks those still running when the run ended."""
-    ended, still = attempts_of(run, job), _expanded(_of_job(run, OPEN, job))
-    count = len(still["time_s"]) if still else 0
-    if still:
-        still = still | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
-    both = {name: np.concatenate([part[name] for part in (ended, still) if part]) for name in ended or still}
-    return both | {"is_open": np.arange(len(both["time_s"])) >= len(both["time_s"]) - count}
+    """Return all task attempts of the job. ``time_s`` is the end of each, or of the run if ``is_open``."""
+    from feitian_sim.fuxi.job.attempts import read_attempts
+
+    attempts = _expanded(dict(rows(read_attempts(run), job=job)))
+    ended_s = attempts.pop("ended_s")
+    return attempts | {"time_s": np.minimum(ended_s, run.duration_s), "is_open": np.isinf(ended_s)}
 
 
 def most_eventful_job(run: Tables) -> str | None:
@@ -133,8 +137,8 @@ def _expanded(attempts: dict[str, Column]) -> dict[str, Column]:
     counts = attempts.pop("count", None)
     if counts is None or not (counts > 1).any():
         return attempts
-    rows = {name: np.repeat(column, counts) for name, column in attempts.items()}
-    return rows | {"instance": rows["instance"] + np.arange(counts.sum()) - np.repeat(np.cumsum(counts) - counts, counts)}
+    each = {name: np.repeat(column, counts) for name, column in attempts.items()}
+    return each | {"instance": each["instance"] + np.arange(counts.sum()) - np.repeat(np.cumsum(counts) - counts, counts)}
 
 
 def _texts(columns: Mapping[str, Column], name: str) -> list[str]:
