@@ -133,6 +133,25 @@ def silences_outlast_sampling(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*RULES_PATH, place, "above"), message)
 
 
+def some_rule_is_in_force(scenario: LintContext) -> Iterator[Problem]:
+    """Warn of monitoring that has no alarm rule in force."""
+    config = scenario.config(ShennongConfig)
+    if config is None or not scenario.is_valid(("shennong",)):
+        return
+    if not config.rules:
+        message = (
+            "monitoring has no alarm rule, so no alarm can fire: add a rule under shennong.rules, such as "
+            "{name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 2m}"
+        )
+        yield scenario.problem(("shennong",), message, at_key=True)
+    elif config.rule_set is None and all(rule.rule_set is not None for rule in config.rules):
+        message = (
+            "every alarm rule belongs to a rule set and no set is selected, so no alarm can fire: "
+            f"set shennong.rule_set, such as to {config.rules[0].rule_set}"
+        )
+        yield scenario.problem(RULES_PATH, message, at_key=True)
+
+
 ERRORS: tuple[LintRule, ...] = (
     rules_have_samples,
     windows_have_whole_periods,
@@ -141,4 +160,4 @@ ERRORS: tuple[LintRule, ...] = (
     rules_can_fire,
     rules_are_fed,
 )
-WARNINGS: tuple[LintRule, ...] = (silences_outlast_sampling,)
+WARNINGS: tuple[LintRule, ...] = (silences_outlast_sampling, some_rule_is_in_force)

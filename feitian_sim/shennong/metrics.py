@@ -2,8 +2,8 @@
 
 :mod:`.truth` matches alarms to faults. An alarm is *true* if it belongs to a fault that its rule claims. Every false
 alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot raise its precision by
-firing repeatedly. Faults that no rule claims are noise: they count only under their own kind
-(``shennong.recall_ratio[disk-slow]``). For a single kind, only rules with ``detects`` count.
+firing repeatedly. Faults that no rule claims are noise, and count nowhere. A fault has one outcome, so the counts of
+the single kinds (``shennong.missed_count[disk-slow]``) add up to the total.
 
 Faults and alarms during the warm-up are excluded, except false alarms that keep firing. So are planned operations, and
 faults that had no effect (``faults.absorbed``) and thus cannot be detected.
@@ -22,11 +22,14 @@ from feitian_sim.shennong.truth import (
     GRACE_S,
     AlarmSeen,
     FaultSeen,
-    RuleSeen,
+    JudgedFault,
+    Outcome,
     alarms_of,
     belonging,
     faults_of,
     first_suspects_of,
+    judge_by_alarms,
+    judge_faults,
     noticing,
     read_rules,
 )
@@ -43,12 +46,23 @@ def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
     return {kind: tables.about_faults(kind) for kind in sorted({*meant, *happened} - {""})}
 
 
+def _select_alarms(tables: Tables) -> list[AlarmSeen]:
+    """Return the alarms of the rules that claim the selected kind of fault; all alarms if no kind is selected."""
+    alarms = alarms_of(tables)
+    if not tables.fault_kind:
+        return alarms
+    # A rule also claims a kind that has not occurred.
+    faults = [fault for fault in faults_of(tables) if fault.kind == tables.fault_kind]
+    faults.append(FaultSeen(kind=tables.fault_kind, target="", start_s=0.0, end_s=0.0))
+    rules = {
+        name for name, rule in read_rules(tables).items() if any(fault.is_claimed_by(rule.detects) for fault in faults)
+    }
+    return [alarm for alarm in alarms if alarm.rule in rules]
+
+
 def _alarms(tables: Tables) -> list[AlarmSeen]:
-    """Return the alarms fired after the warm-up by rules meant to detect the selected fault kind."""
-    kind = tables.fault_kind
-    return [
-        alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and (not kind or kind in alarm.detects)
-    ]
+    """Return the selected alarms that fired after the warm-up."""
+    return [alarm for alarm in _select_alarms(tables) if alarm.fired_s >= tables.warmup_s]
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,41 +89,25 @@ class _Outcomes:
         return AtLeast(share, 1 - self.missed_count / self.count) if self.open_s else share
 
 
-def _classify(
-    tables: Tables, faults: list[FaultSeen], detections: Iterable[tuple[int, float]], rules: list[RuleSeen]
-) -> _Outcomes:
-    """Classify the faults after the warm-up that are of the selected kind, or else that one of the ``rules`` claims.
-
-    ``detections`` has a fault's index and a time at which it was detected, in the order of time. An undetected fault is
-    open until every rule that claims it has been evaluated once after its end.
-    """
-    first_s: dict[int, float] = {}
-    for number, time_s in detections:
-        first_s.setdefault(number, time_s)
+def _summarize(tables: Tables, judged: Iterable[JudgedFault]) -> _Outcomes:
+    """Return the outcomes of the faults that count, of the selected kind if there is one."""
     detected_s = []
     open_s = []
     missed_count = 0
-    for number, fault in enumerate(faults if tables.count("shennong.watched") else ()):
-        periods_s = [rule.period_s for rule in rules if fault.is_claimed_by(rule.detects)]
-        is_selected = fault.kind == tables.fault_kind if tables.fault_kind else bool(periods_s)
-        if not is_selected or fault.start_s < tables.warmup_s:
+    for fault, outcome, waited_s in judged:
+        if tables.fault_kind not in ("", fault.kind):
             continue
-        if number in first_s:
-            detected_s.append(max(0.0, first_s[number] - fault.start_s))
-        elif periods_s and fault.end_s + max(periods_s) > tables.duration_s:
-            open_s.append(tables.duration_s - fault.start_s)
-        else:
+        if outcome is Outcome.DETECTED:
+            detected_s.append(waited_s)
+        elif outcome is Outcome.OPEN:
+            open_s.append(waited_s)
+        elif outcome is Outcome.MISSED:
             missed_count += 1
     return _Outcomes(detected_s=detected_s, open_s=open_s, missed_count=missed_count)
 
 
 def _classify_by_alarms(tables: Tables) -> _Outcomes:
-    """Match the alarms with all faults before selecting a kind, so that no kind gets the alarms of another."""
-    rules = {name: rule for name, rule in read_rules(tables).items() if rule.detects or not tables.fault_kind}
-    alarms = [alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and alarm.rule in rules]
-    faults = faults_of(tables)
-    detections = ((number, alarms[position].fired_s) for position, number in noticing(alarms, faults))
-    return _classify(tables, faults, detections, list(rules.values()))
+    return _summarize(tables, judge_by_alarms(tables))
 
 
 def _recall(tables: Tables) -> float | None:
@@ -136,18 +134,16 @@ def _named(tables: Tables) -> float | None:
         for position, number in noticing(suspects, faults)
         if place_of(suspects[position].subject) in faults[number].places
     )
-    return _classify(tables, faults, detections, list(read_rules(tables).values())).detected_ratio
+    return _summarize(tables, judge_faults(tables, faults, detections)).detected_ratio
 
 
 def _true_and_false(tables: Tables) -> tuple[int, int]:
     """The numbers of true and of false alarms. The true alarms of one rule for one fault count once."""
-    kind, faults = tables.fault_kind, faults_of(tables)
+    faults = faults_of(tables)
     stuck = [
         alarm
-        for alarm in alarms_of(tables)
-        if alarm.fired_s < tables.warmup_s
-        and alarm.resolved_s > tables.warmup_s + GRACE_S
-        and (not kind or kind in alarm.detects)
+        for alarm in _select_alarms(tables)
+        if alarm.fired_s < tables.warmup_s and alarm.resolved_s > tables.warmup_s + GRACE_S
     ]
     alarms = stuck + _alarms(tables)
     # An alarm that belongs to several faults is attributed to the one that started last.
@@ -195,8 +191,8 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the faults that were noticed by a true alarm (shennong.precision_ratio), or by one that still fired "
         "for an earlier fault of the same place. Faults that no rule's detects covers are left out, unless a rule has no "
-        "detects. For one kind of faults ([disk-slow] after the name): all faults of this kind, and only rules with "
-        "detects. A lower bound where a fault is open (shennong.detect_s).",
+        "detects. The same holds for one kind of faults ([disk-slow] after the name), so a kind that no rule covers has "
+        "no value. A lower bound where a fault is open (shennong.detect_s).",
         _recall,
         kinds=_FAULT_KINDS,
         label="faults detected",
@@ -207,7 +203,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.missed_count",
         "",
-        "Number of the faults of shennong.recall_ratio that ended unnoticed, or that no rule is meant to detect.",
+        "Number of the faults of shennong.recall_ratio that ended unnoticed.",
         _count_missed,
         kinds=_FAULT_KINDS,
         label="faults missed",
@@ -237,7 +233,7 @@ METRICS: tuple[Metric, ...] = (
         "counts for the covered faults wherever they are. Its samples must be from the time of the fault; or it comes up "
         "to 5 minutes after the end, before the rule has seen the part recover and before a fault that it does not "
         "cover. The true alarms of one rule for one fault count once. A false alarm of the warm-up counts if it keeps "
-        "firing. For one kind of faults: of the alarms of rules that name this kind.",
+        "firing. For one kind of faults: of the alarms of rules meant for this kind, as is a rule without detects.",
         _precision,
         kinds=_FAULT_KINDS,
         label="alarm precision",

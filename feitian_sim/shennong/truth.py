@@ -23,9 +23,10 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any
+from enum import Enum
+from typing import Any, NamedTuple
 
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.metric import Tables
@@ -117,6 +118,25 @@ class RuleSeen:
     is_of_service: bool
 
 
+class Outcome(Enum):
+    """What became of a fault."""
+
+    DETECTED = "detected"
+    MISSED = "missed"
+    #: Not detected when the run ended, but a rule that claims it had not been evaluated after its end.
+    OPEN = "open"
+    #: No rule claims it, or it started during the warm-up.
+    NOT_COUNTED = "not counted"
+
+
+class JudgedFault(NamedTuple):
+    """A fault with its outcome. ``waited_s``: from its start until its detection, or else until the end of the run."""
+
+    fault: FaultSeen
+    outcome: Outcome
+    waited_s: float
+
+
 def read_rules(tables: Tables) -> dict[str, RuleSeen]:
     """Return the rules of a run by name."""
     return {
@@ -184,6 +204,35 @@ def alarms_of(tables: Tables) -> list[AlarmSeen]:
             tables, "shennong.alarm_fired", "rule", "subject", "time_s", "since_s"
         )
     ]
+
+
+def judge_faults(
+    tables: Tables, faults: Sequence[FaultSeen], detections: Iterable[tuple[int, float]]
+) -> Iterator[JudgedFault]:
+    """Yield each fault with its outcome. ``detections``: (fault index, time of a detection), in order of time."""
+    rules = read_rules(tables).values()
+    first_s: dict[int, float] = {}
+    for number, time_s in detections:
+        first_s.setdefault(number, time_s)
+    for number, fault in enumerate(faults):
+        periods_s = [rule.period_s for rule in rules if fault.is_claimed_by(rule.detects)]
+        if not periods_s or fault.start_s < tables.warmup_s:
+            outcome = Outcome.NOT_COUNTED
+        elif number in first_s:
+            outcome = Outcome.DETECTED
+        elif fault.end_s + max(periods_s) > tables.duration_s:
+            outcome = Outcome.OPEN
+        else:
+            outcome = Outcome.MISSED
+        yield JudgedFault(fault, outcome, max(0.0, first_s.get(number, tables.duration_s) - fault.start_s))
+
+
+def judge_by_alarms(tables: Tables) -> list[JudgedFault]:
+    """Return the faults of a run with their outcomes: the source of recall, missed faults and the time to detect."""
+    alarms = [alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s]
+    faults = faults_of(tables)
+    detections = ((number, alarms[position].fired_s) for position, number in noticing(alarms, faults))
+    return list(judge_faults(tables, faults, detections))
 
 
 def list_periods(tables: Tables) -> list[Period]:

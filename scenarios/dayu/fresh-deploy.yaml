@@ -29,6 +29,10 @@ load:
     jobs:
       - {kind: wordcount, maps: 10, reduces: 2, time: 10s}
 
+expected_warnings:
+  # Shennong is only deployed here; it has nothing to watch for.
+  - no alarm can fire
+
 expect:
   - dayu.first_file_s < 1m
   - dayu.rollout_s.max < 2m

@@ -179,3 +179,20 @@ def test_a_rule_of_the_users_own(tmp_path: Path) -> None:
 def test_a_silence_shorter_than_the_sampling_interval_gets_a_warning(limit: str, is_warned: bool) -> None:
     warnings = load_text(text().replace("above: 30s", f"above: {limit}")).warnings
     assert any("healthy machines can raise this alarm" in warning.message for warning in warnings) == is_warned
+
+
+@pytest.mark.parametrize(
+    ("section", "is_warned"),
+    [
+        ("shennong: {}", True),
+        ("extends: prometheus", True),
+        ("shennong: {rules: [{RULE, rule_set: a}]}", True),
+        ("shennong: {rules: [{RULE, rule_set: a}], rule_set: a}", False),
+        ("extends: prometheus\nshennong: {rules: [{RULE}]}", False),
+        ("nuwa: {}", False),
+    ],
+)
+def test_monitoring_without_a_rule_in_force_gets_a_warning(section: str, is_warned: bool) -> None:
+    section = section.replace("RULE", "name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 2m")
+    loaded = load_text(f"name: t\nduration: 1m\ncluster: {{racks: 3, machines_per_rack: 2}}\n{section}\n")
+    assert any("no alarm can fire" in warning.message for warning in loaded.warnings) == is_warned

@@ -231,8 +231,9 @@ PAUSE = ("process-pause", "shennong.agent@r1/m1", 700.0, 705.0)
 )
 def test_a_crash_alarm_is_true_only_for_faults_that_crash_machines(kind: str, target: str, is_true: bool) -> None:
     values = of(run([(kind, target, 600.0, 700.0)], [("silent", "r1/m1", 620.0)], rules=CRASH_RULE))
-    assert values["shennong.precision_ratio"] == values[f"shennong.recall_ratio[{kind}]"] == float(is_true)
-    assert values.get("shennong.recall_ratio") == (1.0 if is_true else None)
+    assert values["shennong.precision_ratio"] == float(is_true)
+    for metric in ("shennong.recall_ratio", f"shennong.recall_ratio[{kind}]", f"shennong.precision_ratio[{kind}]"):
+        assert values.get(metric) == (1.0 if is_true else None)
 
 
 def test_a_brownout_that_cuts_the_power_is_a_crash() -> None:
@@ -271,7 +272,33 @@ def test_a_fault_is_open_until_the_evaluation_after_its_end(end_s: float | None,
     values = of(run(faults, [], rules=CRASH_RULE))
     assert isinstance(values["shennong.recall_ratio"], AtLeast) == is_open
     assert values["shennong.missed_count"] == (not is_open)
-    assert not isinstance(values["shennong.recall_ratio[disk-slow]"], AtLeast)
+    assert "shennong.recall_ratio[disk-slow]" not in values
+
+
+def test_a_rule_without_detects_counts_for_every_kind() -> None:
+    faults = [("rack-power-loss", "r3", 30.0, 120.0), SLOW]
+    values = of(run(faults, [("silent", "r3/m0", 75.0)], rules=(("silent", ""),)))
+    kinds = ("", "[rack-power-loss]", "[disk-slow]")
+    assert [values[f"shennong.recall_ratio{kind}"] for kind in kinds] == [0.5, 1.0, 0.0]
+    assert [values[f"shennong.missed_count{kind}"] for kind in kinds] == [1, 0, 1]
+    assert values["shennong.detect_s[rack-power-loss].max"] == values["shennong.detect_s.max"] == 45
+    assert values["shennong.precision_ratio[rack-power-loss]"] == 1
+
+
+SILENT_RACK = """
+name: recall-is-both-all-and-none
+duration: 3m
+cluster: {racks: 4, machines_per_rack: 2}
+shennong: {rules: [{name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 30s}]}
+faults:
+  - {kind: rack-power-loss, at: 30s, duration: 90s, target: {rack: r3}}
+"""
+
+
+def test_the_only_fault_has_the_same_recall_in_total_and_in_its_kind() -> None:
+    values = of(build(load_text(SILENT_RACK)).run().tables)
+    for kind in ("", "[rack-power-loss]"):
+        assert (values[f"shennong.recall_ratio{kind}"], values[f"shennong.missed_count{kind}"]) == (1, 0)
 
 
 CRASHES_AND_PAUSES = """
@@ -352,6 +379,7 @@ def test_counts_are_those_of_a_walk_through_every_second() -> None:
     assert values["shennong.false_alarms_per_machine_day"] == pytest.approx(false_count * 24 / 10)
     assert values["shennong.recall_ratio"] == pytest.approx(len(true) / claimed_count)
     assert values["shennong.missed_count"] == claimed_count - len(true)
-    for kind in kinds:
+    assert "shennong.missed_count[clock-skew]" not in values
+    for kind in kinds[:-1]:
         missed_count = sum(fault[0] == kind for fault in faults) - sum(cause[0] == kind for cause in true)
         assert values[f"shennong.missed_count[{kind}]"] == missed_count

@@ -11,14 +11,23 @@ from matplotlib.lines import Line2D
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, paper_style
+from feitian_sim.report.figures.drawing.style import BASELINE_GREY, BLUE, ORANGE, VERMILLION, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
 from feitian_sim.report.figures.drawing.units import Scale
 
 #: Height of a row, inches.
 _ROW_IN = 0.12
-#: A bar: its row, start and end, and whether it matches a bar of the other panel.
-_Bar = tuple[str, float, float, bool]
+#: A bar: its row, start, end and label.
+_Bar = tuple[str, float, float, str]
+#: The colour and the width of the bars, by label.
+_STYLES = {
+    "true alarm": (BLUE, 3.0),
+    "false alarm": (VERMILLION, 1.6),
+    "noticed fault": (BLUE, 3.0),
+    "missed fault": (VERMILLION, 1.6),
+    "not yet noticed": (ORANGE, 1.6),
+    "not counted": (BASELINE_GREY, 1.6),
+}
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
@@ -27,31 +36,37 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     rules = run.column("shennong.watched", "rule").tolist()
     if not rules:
         return Omitted("nothing was watched: there is no shennong.watched")
-    from feitian_sim.shennong.truth import alarms_of, belonging, faults_of, noticing
+    from feitian_sim.shennong.truth import Outcome, alarms_of, belonging, faults_of, judge_by_alarms
 
     alarms, faults = alarms_of(run), faults_of(run)
     true = {position for position, _ in belonging(alarms, faults)}
-    noticed = {number for _, number in noticing(alarms, faults)}
-    raised = [(alarm.rule, alarm.fired_s, alarm.resolved_s, number in true) for number, alarm in enumerate(alarms)]
-    happened = [(fault.kind, fault.start_s, fault.end_s, number in noticed) for number, fault in enumerate(faults)]
+    raised = [
+        (alarm.rule, alarm.fired_s, alarm.resolved_s, "true alarm" if number in true else "false alarm")
+        for number, alarm in enumerate(alarms)
+    ]
+    labels = {
+        Outcome.DETECTED: "noticed fault",
+        Outcome.MISSED: "missed fault",
+        Outcome.OPEN: "not yet noticed",
+        Outcome.NOT_COUNTED: "not counted",
+    }
+    happened = [(fault.kind, fault.start_s, fault.end_s, labels[outcome]) for fault, outcome, _ in judge_by_alarms(run)]
     kinds = sorted({fault.kind for fault in faults})
     heights = [0.3 + _ROW_IN * len(rows) for rows in (rules, kinds) if rows]
     # A single panel needs room for the axis and the legend.
     builder = FigureBuilder(heights if kinds else [max(0.8, heights[0])], width_in)
     with paper_style():
-        _panel(builder, data, "alarms", rules, raised, ("true alarm", "false alarm"))
+        _panel(builder, data, "alarms", rules, raised)
         if kinds:
-            _panel(builder, data, "faults", kinds, happened, ("noticed fault", "missed fault"))
+            _panel(builder, data, "faults", kinds, happened)
         draw_time_axis(builder, data)
     return builder.finish("alarms", "Alarms and faults", _CAPTION)
 
 
-def _panel(
-    builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar], labels: tuple[str, str]
-) -> None:
+def _panel(builder: FigureBuilder, data: RunData, name: str, rows: Sequence[str], bars: Sequence[_Bar]) -> None:
     panel = builder.panel(name, time_scale(data), Scale(1.0, ""), name)
-    for label, is_matched, colour, width in ((labels[0], True, BLUE, 3.0), (labels[1], False, VERMILLION, 1.6)):
-        _bars(panel, data, rows, [bar for bar in bars if bar[3] is is_matched], (label, colour, width))
+    for label, (colour, width) in _STYLES.items():
+        _bars(panel, data, rows, [bar for bar in bars if bar[3] == label], (label, colour, width))
     panel.min_named = 1
     panel.axes.set_yticks(range(len(rows)), rows)
     panel.axes.set_ylim(len(rows) - 0.4, -0.6)
@@ -80,5 +95,5 @@ _CAPTION = (
     "run 0. A true alarm was raised for a component hit by a fault that its rule is meant to detect, for its machine or "
     "its rack, while the fault lasted or soon after. A fault is noticed when such an alarm is raised while it lasts or "
     "still fires when it starts. An alarm after the end of a fault notices the one that ended last. Faults that no rule "
-    "is meant to detect are drawn as missed, but do not lower the share of all faults detected."
+    "is meant to detect and faults of the warm-up are not counted."
 )
