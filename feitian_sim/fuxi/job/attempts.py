@@ -1,4 +1,4 @@
-"""The attempts of task instances, whichever JobMaster started them: the source of metrics, periods and figures.
+"""The attempts of task instances, whichever JobMaster started them: the source of metrics and periods.
 
 Each attempt has one fact: ``fuxi.instance_ended`` without ``is_repeat``, ``fuxi.instance_abandoned`` or
 ``fuxi.instance_open``.

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import among, peek
-from feitian_sim.kernel.measures.metric import Tables, rows
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column
 
 if TYPE_CHECKING:
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 STARTED, ENDED, ATTEMPTS = "fuxi.task_started", "fuxi.task_ended", "fuxi.instance_ended"
 OPEN = "fuxi.instance_open"
+_ABANDONED = "fuxi.instance_abandoned"
 #: A figure of a job with more attempts than this is a grey area, so smaller jobs are preferred.
 _READABLE = 5000
 
@@ -47,13 +48,8 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
     started, ended = _of_job(run, STARTED, job), _of_job(run, ENDED, job)
     ends = dict(zip(_texts(ended, "task"), ended["time_s"].tolist(), strict=True)) if ended else {}
     tasks: dict[str, ShownTask] = {}
-    columns = (
-        _texts(started, "task"),
-        started["instances"].tolist(),
-        _texts(started, "after"),
-        started["time_s"].tolist(),
-    )
-    for name, instances, after, time_s in zip(*columns, strict=True):
+    rows = (_texts(started, "task"), started["instances"].tolist(), _texts(started, "after"), started["time_s"].tolist())
+    for name, instances, after, time_s in zip(*rows, strict=True):
         # After a failover a task is started again: the first start counts.
         if name not in tasks:
             others = tuple(other for other in after.split(",") if other)
@@ -62,17 +58,24 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
 
 
 def attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Return all ended attempts of the job's task instances."""
-    return _expanded(_of_job(run, ATTEMPTS, job))
+    """Return the attempts of the job's task instances whose end a JobMaster saw, each once."""
+    ended = _of_job(run, ATTEMPTS, job)
+    return _expanded({name: column[~ended["is_repeat"]] for name, column in ended.items()})
 
 
 def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Return all task attempts of the job. ``time_s`` is the end of each, or of the run if ``is_open``."""
-    from feitian_sim.fuxi.job.attempts import read_attempts
-
-    attempts = _expanded(dict(rows(read_attempts(run), job=job)))
-    ended_s = attempts.pop("ended_s")
-    return attempts | {"time_s": np.minimum(ended_s, run.duration_s), "is_open": np.isinf(ended_s)}
+    """Return all task attempts of the job; ``is_open`` marks those still running when the run ended."""
+    abandoned = _expanded(_of_job(run, _ABANDONED, job))
+    if abandoned:
+        abandoned |= {"time_s": abandoned["ended_s"], "ok": np.zeros_like(abandoned["backup"])}
+    still = _expanded(_of_job(run, OPEN, job))
+    count = len(still["time_s"]) if still else 0
+    if still:
+        still = still | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
+    parts = [part for part in (attempts_of(run, job), abandoned, still) if part]
+    names = ("time_s", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason")
+    both = {name: np.concatenate([part[name] for part in parts]) for name in names}
+    return both | {"is_open": np.arange(len(both["time_s"])) >= len(both["time_s"]) - count}
 
 
 def most_eventful_job(run: Tables) -> str | None:
@@ -137,8 +140,8 @@ def _expanded(attempts: dict[str, Column]) -> dict[str, Column]:
     counts = attempts.pop("count", None)
     if counts is None or not (counts > 1).any():
         return attempts
-    each = {name: np.repeat(column, counts) for name, column in attempts.items()}
-    return each | {"instance": each["instance"] + np.arange(counts.sum()) - np.repeat(np.cumsum(counts) - counts, counts)}
+    rows = {name: np.repeat(column, counts) for name, column in attempts.items()}
+    return rows | {"instance": rows["instance"] + np.arange(counts.sum()) - np.repeat(np.cumsum(counts) - counts, counts)}
 
 
 def _texts(columns: Mapping[str, Column], name: str) -> list[str]:
