@@ -6,7 +6,7 @@ import argparse
 import sys
 from pathlib import Path
 
-from . import MARK, gallery, reference, validation
+from . import MARK, gallery, glossary, reference, validation
 
 DOCS = Path(__file__).resolve().parents[1]
 
@@ -15,13 +15,15 @@ def render_pages() -> dict[Path, str]:
     """Return the text of each generated page."""
     pages = {DOCS / "reference" / f"{name}.md": text for name, text in reference.pages().items()}
     pages[DOCS / "reference" / "gallery.md"] = gallery.page()
+    pages[DOCS / "explanation" / "glossary.md"] = glossary.page()
     pages[DOCS / "validation.md"] = validation.page()
     return {path: MARK + text for path, text in pages.items()}
 
 
 def read_pages() -> dict[Path, str]:
     """Return the text of each page that was generated earlier."""
-    texts = {path: path.read_text(encoding="utf-8") for path in (*DOCS.glob("*.md"), *DOCS.glob("reference/**/*.md"))}
+    paths = (*DOCS.glob("*.md"), *DOCS.glob("explanation/*.md"), *DOCS.glob("reference/**/*.md"))
+    texts = {path: path.read_text(encoding="utf-8") for path in paths}
     return {path: text for path, text in texts.items() if text.startswith(MARK)}
 
 

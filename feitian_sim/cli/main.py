@@ -51,7 +51,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     },
     "Reference and setup": {
         "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
-        "explain": ("feitian_sim.cli.reference", "Explain a key, a metric or an id."),
+        "explain": ("feitian_sim.cli.reference", "Explain a label of a screen, a term, a key, a metric or an id."),
         "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),
         "doctor": ("feitian_sim.cli.doctor", "Check the environment: versions, folders, disk space."),
         "completion": ("feitian_sim.cli.completion", "Print the completion script for bash, zsh or fish."),

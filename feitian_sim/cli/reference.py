@@ -8,10 +8,12 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.output import print_json, print_table
+from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.shipped_scenarios import ShippedScenario
     from feitian_sim.scenario.reference.explain import Explanation
+    from feitian_sim.scenario.reference.search import Entry
 
 KINDS = (
     "scenarios",
@@ -129,54 +131,66 @@ def _first_line(text: str | None) -> str:
     return " ".join((text or "").split()).split(". ")[0].rstrip(".")
 
 
-@click.command("explain", short_help="Explain a key, a metric or an id.")
+@click.command("explain", short_help="Explain a label of a screen, a term, a key, a metric or an id.")
 @click.argument("key")
 @options.as_json
 def explain_command(key: str, as_json: bool) -> None:
-    """Explain KEY: a scenario key, a metric, a table of facts, a message, or an id.
+    """Explain KEY: a label of a screen, a term, a scenario key, a metric, a table of facts, a message, or an id.
 
     Examples: pangu.placement (a scenario key), pangu.read_latency_s.p95 (a metric), pangu.repair (a table of facts),
     nuwa.Write (a message), and disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario).
-    Any other word, such as throughput, is searched for in all names and descriptions.
+    Labels and terms, such as p99, "time degraded" or MTTR, are found in upper or lower case. Any word that is no key or
+    id is also searched for in all names and descriptions.
     """
     from dataclasses import asdict
 
     from feitian_sim.kernel import ScenarioError
+    from feitian_sim.scenario.reference.labels import explain_label
 
+    found = explain_label(key)
+    matches: list[Entry] = []
     try:
-        found = _found(key)
+        found = (*_found(key), *found)
     except ScenarioError as error:
         # A dotted path was meant as a key, and an old name has an exact answer.
         is_path = "." in key.rstrip(".*") and " " not in key
-        if is_path or " was renamed to " in str(error) or not _print_matches(key, as_json):
+        is_renamed = " was renamed to " in str(error)
+        if not is_path and not is_renamed:
+            matches = _search(key)
+        if not found and not matches:
             raise
-        return
+        if is_renamed:
+            print_message(f"note: {error}")
     if as_json:
-        first, *others = map(asdict, found)
-        print_json({"schema_version": 1, **first, "others": others})
-    else:
-        click.echo("\n\n".join(map(str, found)))
+        document: dict[str, object] = {"schema_version": 1}
+        if found:
+            first, *others = map(asdict, found)
+            document |= {**first, "others": others}
+        if matches:
+            document |= {"query": key, "matches": [asdict(match) for match in matches]}
+        print_json(document)
+        return
+    click.echo("\n\n".join(map(str, found)) if found else f"Nothing is called {key!r}.")
+    if matches:
+        _print_matches(matches)
 
 
-def _print_matches(query: str, as_json: bool) -> bool:
-    """Print the best matches of a search, or all of them as JSON. Return whether there are any."""
-    from dataclasses import asdict, astuple
-
+def _search(query: str) -> list[Entry]:
     from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
     from feitian_sim.scenario.reference.search import Entry, entries, search
 
     examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in shipped_scenarios())
-    matches = search(query, [*entries(), *examples])
-    if not matches:
-        return False
-    if as_json:
-        print_json({"schema_version": 1, "query": query, "matches": [asdict(match) for match in matches]})
-        return True
-    click.echo(f"Nothing is called {query!r}. These mention it; `feitian explain NAME` explains each.\n")
+    return search(query, [*entries(), *examples])
+
+
+def _print_matches(matches: list[Entry]) -> None:
+    """Print the best matches of a search."""
+    from dataclasses import astuple
+
+    click.echo("\nThese mention it; `feitian explain NAME` explains each.\n")
     print_table(("name", "kind", "meaning"), [astuple(match) for match in matches[:_MATCHES]])
     if len(matches) > _MATCHES:
         click.echo(f"\n{len(matches) - _MATCHES} more: add a word (in quotes), or use --json for all.")
-    return True
 
 
 def _found(key: str) -> tuple[Explanation, ...]:
