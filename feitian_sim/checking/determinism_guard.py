@@ -76,7 +76,7 @@ class DeterminismGuard(Invariant):
 
         def guarded(*args: Any, **named: Any) -> Any:
             if get_ident() != watched:
-                # Another thread of the host, such as one that draws a progress bar.
+                # Another thread of the host, such as one that draws the status line.
                 return itself(*args, **named)
             caller = sys._getframe(1)
             if _is_library(caller.f_globals.get("__name__", ""), caller.f_code.co_filename):

@@ -11,8 +11,8 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import counted, print_json, print_table, quantity
-from feitian_sim.cli.progress import progress_listener
+from feitian_sim.cli.output import counted, print_json, print_table
+from feitian_sim.cli.progress import progress_listener, showing_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -21,8 +21,6 @@ if TYPE_CHECKING:
 
 #: The shipped scenario that is checked if no file is given.
 _DEFAULT = "check/platform"
-#: Maximum number of faults, events or situations printed in one list.
-_LINES = 8
 
 
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
@@ -91,19 +89,20 @@ def check_command(
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     files = files or (shipped_scenario(_DEFAULT).path,)
-    generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _scenarios(files)]
+    with showing_step("loading the scenarios", quiet):
+        generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _scenarios(files)]
     for generator in generators:
         for warning in (*generator.loaded.warnings, *warn_of_unused_axes(generator.loaded.scenario, "check", {})):
             click.echo(f"warning: {warning}", err=True)
     folder = None if no_shrink else output
-    with interruptible():
+    with interruptible(), showing_step("preparing the check", quiet):
         prepare(generators, folder)
     results: list[Checked] = []
     for generator in generators:
         if len(generators) > 1 and not as_json:
             click.echo(f"\n{generator.loaded.path}" if results else generator.loaded.path)
         with interruptible():
-            with progress_listener(quiet, _describe) as reported:
+            with progress_listener(quiet, _describe, "checking the first seeds") as reported:
                 try:
                     found = search_seeds(
                         generator,
@@ -120,7 +119,8 @@ def check_command(
                     for finding in partial.failed if partial is not None else ():
                         click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
                     raise
-            results.append(conclude(generator, found, double, folder, lambda text: click.echo(text, err=True)))
+            with showing_step("shrinking failures" if found.failed else "repeating seeds", quiet):
+                results.append(conclude(generator, found, double, folder, lambda text: click.echo(text, err=True)))
         if not as_json:
             _print(results[-1], first, overrides)
     _finish(results, coverage, as_json)
@@ -202,18 +202,18 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
             f"  shrunk in {counted(shrunk.runs, 'run')} to {counted(shrunk.faults, 'fault')} and "
             f"{counted(shrunk.operations, 'operation')}"
         )
-        for fault in shrunk.trial.faults[:_LINES]:
-            click.echo(f"    fault: {json.dumps(fault)[:150]}")
+        for fault in shrunk.trial.faults:
+            click.echo(f"    fault: {json.dumps(fault)}")
         click.echo("  the last events:")
-        for line in saved.facts[-_LINES:]:
-            click.echo(f"    {line[:150]}")
+        for line in saved.facts:
+            click.echo(f"    {line}")
         again = "" if saved.replays else "   (but this run does NOT violate it)"
         click.echo(f"  replay it: feitian run {saved.path}{again}")
     rest = [finding for finding in found.failed if all(finding.seed != saved.finding.seed for saved in kept)]
     command = shlex.join(
         ["feitian", "check", str(path), *(word for override in overrides for word in ("--set", override))]
     )
-    for finding in rest[:5]:
+    for finding in rest:
         click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
         click.echo(f"  replay it: {command} --profile {generator.profile} --seed {finding.seed} --seeds 1")
     if found.failed:
@@ -234,8 +234,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     for name, uses in sorted(found.excused.items()):
         click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {counted(found.seeds, 'seed')}")
     if unreached := found.unreached:
-        more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
-        click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
+        click.echo(f"never reached (situations that no seed met): {'; '.join(unreached)}")
     rows = [
         ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
@@ -261,8 +260,6 @@ def _growth(found: SearchResult) -> str:
 
 
 def _describe(reported: SearchProgress) -> tuple[float, str]:
-    left_s = reported.elapsed_s * (1 - reported.share) / max(reported.share, 1e-9)
-    left = f", {quantity(max(left_s, 1.0), 's')} left" if reported.share < 1 else ""
     of = f" of {reported.seeds}" if reported.seeds else ""
     failed = f", {reported.failed} failed" if reported.failed else ""
-    return reported.share, f"{reported.done}{of} seeds{failed}{left}"
+    return reported.share, f"checking: {reported.done}{of} seeds finished{failed}"

@@ -14,7 +14,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity, shown_path
+from feitian_sim.cli.output import print_json, print_table, quantity, shown_path
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
@@ -286,29 +286,21 @@ def _document(found: RolloutResult) -> dict[str, Any]:
     }
 
 
-def _print_rollout(found: RolloutResult, source: Source) -> int:
-    """Print the stored rollouts and any pending approval gate; return the number of lines printed."""
+def _print_rollout(found: RolloutResult, source: Source) -> None:
+    """Print the stored rollouts and any pending approval gate."""
     kept = found.kept
     rows: list[tuple[str, ...]] = []
     for rollout in kept.rollouts:
         click.echo(_outcome(rollout))
         rows += _history_rows(rollout)
-    room = MAX_LINES // 2
     if rows:
-        print_table(_ROW, rows[-room:], fold=False)
-    lines = len(kept.rollouts) + min(len(rows), room) + 2
-    if len(rows) > room:
-        click.echo(f"... and {len(rows) - room} rows before, with --json")
-        lines += 1
+        print_table(_ROW, rows)
     if kept.answers:
         click.echo(f"Answers  {', '.join(kept.answers)}")
-        lines += 1
     if kept.gate is not None:
         _print_gate(kept.gate)
     if kept.gate is not None or kept.is_paused:
         click.echo(f"Next     {_again(source)} --answer go  (or {', '.join(ANSWERS[1:])})")
-        lines += 1
-    return lines
 
 
 def _again(source: Source) -> str:
@@ -358,8 +350,8 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
 
 def _print_gate(gate: OpenGate) -> None:
     batch = gate.batch
-    machines = ", ".join(batch.machines[:4]) + (" and others" if len(batch.machines) > 4 else "")
+    machines = ", ".join(batch.machines)
     click.echo(f"Gate     {quantity(gate.at_s, 's')}: {batch.role} {batch.version} runs on {machines}")
     click.echo(f"Found    {gate.found or 'no alarm, and every process serves'}")
     if gate.offline:
-        click.echo(f"Offline  {', '.join(gate.offline[:8])}")
+        click.echo(f"Offline  {', '.join(gate.offline)}")

@@ -16,8 +16,6 @@ from feitian_sim.cli.untrusted_input import ResultsCommand
 if TYPE_CHECKING:
     from feitian_sim.experiments.replay.diff import Diff
 
-_MAX_REMARKS = 6
-
 
 @click.command("diff", cls=ResultsCommand, short_help="Find the first event that differs between two runs.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="A B")
@@ -66,7 +64,7 @@ def _print(found: Diff) -> None:
     from feitian_sim.experiments.replay.divergence import format_divergence, format_fact
 
     click.echo(f"A  {found.directories[0]}\nB  {found.directories[1]}")
-    for remark in found.remarks[:_MAX_REMARKS]:
+    for remark in found.remarks:
         click.echo(f"note: {remark}")
     if found.equal:
         click.echo(f"the same, event by event, in {found.runs} run{'s' if found.runs > 1 else ''}")

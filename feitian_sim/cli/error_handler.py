@@ -18,7 +18,7 @@ from feitian_sim.cli.untrusted_input import PrintableStream, discard_output, pri
 
 def guarded(work: Callable[[], object], *, debug: bool) -> ExitCode:
     """Run ``work`` and report errors. ``work`` may return an ExitCode; any other value counts as success."""
-    # On a terminal the progress bar moves the cursor; messages there use print_message.
+    # On a terminal the status line moves the cursor; messages there use print_message.
     stderr = sys.stderr if sys.stderr.isatty() else cast("TextIO", PrintableStream(sys.stderr))
     with redirect_stdout(cast("TextIO", PrintableStream(sys.stdout))), redirect_stderr(stderr):
         return _report_errors(work, debug)

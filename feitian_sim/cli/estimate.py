@@ -9,6 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.output import counted, print_json, print_table, quantity
+from feitian_sim.cli.progress import showing_step
 
 
 @click.command("estimate", short_help="Estimate run time and memory roughly.")
@@ -30,8 +31,9 @@ def estimate_command(
     from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
-    loaded = load(file, overrides, runs=runs, data=data)
-    found = estimate(loaded)
+    with showing_step("simulating a pilot run"):
+        loaded = load(file, overrides, runs=runs, data=data)
+        found = estimate(loaded)
     if as_json:
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return

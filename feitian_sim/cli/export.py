@@ -57,7 +57,7 @@ def perfetto_command(
     requests and facts are included. Results store no RPCs, so the run is repeated, which is a little slower than before.
     """
     from feitian_sim.cli.output import print_json, shown_path
-    from feitian_sim.cli.progress import shown_progress
+    from feitian_sim.cli.progress import showing_step, shown_progress
     from feitian_sim.experiments.replay.call_recording import CallRecording, record_calls
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.data.stored_run import StoredRun
@@ -70,7 +70,8 @@ def perfetto_command(
         if maximum:
             with shown_progress(quiet) as listener:
                 record_calls(stored.results, stored.made, recording, listener)
-        done = write_trace(stored, recording, output, from_s, to_s)
+        with showing_step("writing the trace", quiet):
+            done = write_trace(stored, recording, output, from_s, to_s)
     if recording.left_out:
         click.echo(
             f"warning: the {recording.left_out:,} calls from {recording.full_at_s:.3f} s on are left out: choose a time "

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING
 
 import click
 
+from feitian_sim.cli.progress import progress_listener, showing_step
+
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
 
@@ -62,7 +64,9 @@ def ceph_command(
         raise click.BadParameter(str(error), param_hint="--data") from None
     if data_bytes == 0:
         raise click.BadParameter("expected a size above 0, such as 100TB", param_hint="--data")
-    _write(import_ceph(files, pool, device_class, data_bytes), output, force, "assess", _WHAT_IF)
+    with showing_step("reading the dump"):
+        imported = import_ceph(files, pool, device_class, data_bytes)
+    _write(imported, output, force, "assess", _WHAT_IF)
 
 
 @import_command.command("hdfs")
@@ -75,7 +79,9 @@ def hdfs_command(files: tuple[Path, ...], disks: int | None, output: Path, force
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
     from feitian_sim.experiments.importers.hdfs import import_hdfs
 
-    _write(import_hdfs(files, disks), output, force, "assess", _WHAT_IF)
+    with showing_step("reading the dump"):
+        imported = import_hdfs(files, disks)
+    _write(imported, output, force, "assess", _WHAT_IF)
 
 
 @import_command.command("kubernetes")
@@ -86,7 +92,9 @@ def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, f
     """Import `kubectl get nodes -o json`: zones, cores, memory and GPUs."""
     from feitian_sim.experiments.importers.kubernetes import import_kubernetes
 
-    _write(import_kubernetes(files, all_nodes=all_nodes), output, force, "run")
+    with showing_step("reading the dump"):
+        imported = import_kubernetes(files, all_nodes=all_nodes)
+    _write(imported, output, force, "run")
 
 
 def _write(imported: Imported, output: Path, force: bool, next_command: str, next_options: str = "") -> None:
@@ -102,10 +110,11 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
             "The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
         )
     elif imported.machines and "pangu" in imported.scenario:
-        from feitian_sim.cli.progress import progress_listener
         from feitian_sim.report.commands.today import format_today
 
-        with progress_listener(False, lambda step: (0.0, f"today: {step}")) as notify:
+        with progress_listener(
+            False, lambda step: (0.0, f"assessing the cluster: {step}"), "assessing the cluster"
+        ) as notify:
             assert notify is not None
             risks = format_today(output, notify)
         click.echo(risks)
@@ -124,7 +133,8 @@ def fio_command(files: tuple[Path, ...], preset: str | None, output: Path, force
     """
     from feitian_sim.experiments.importers.fio import import_fio
 
-    fitted = import_fio(files, preset)
+    with showing_step("fitting the disk model"):
+        fitted = import_fio(files, preset)
     click.echo("\n".join(fitted.comparison))
     for warning in fitted.warnings:
         click.echo(f"warning: {warning}", err=True)

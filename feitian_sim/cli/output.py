@@ -6,6 +6,7 @@ import io
 import json
 import os
 import shutil
+import stat
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -15,9 +16,6 @@ import click
 
 if TYPE_CHECKING:
     from feitian_sim.report.model import Report
-
-#: Maximum number of lines of a result, so that it fits on a screen.
-MAX_LINES = 25
 
 
 def print_json(document: object) -> None:
@@ -32,6 +30,14 @@ def print_report(report: Report, *, everything: bool = False) -> None:
     width = min(WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
     is_coloured = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
     click.echo(format_screen(report, width=width, everything=everything, is_coloured=is_coloured))
+
+
+def is_piped() -> bool:
+    """Return whether another process reads stdout."""
+    try:
+        return stat.S_ISFIFO(os.fstat(sys.stdout.fileno()).st_mode)
+    except OSError:
+        return False
 
 
 def shown_path(path: Path) -> str:
@@ -51,12 +57,10 @@ def one_for_json(directories: Sequence[object], as_json: bool) -> None:
         raise click.UsageError(f"--json works with one folder, but {len(directories)} are given: name only one")
 
 
-def print_table(
-    columns: Sequence[str], rows: Sequence[Sequence[str]], right: Sequence[int] = (), *, fold: bool = True
-) -> None:
+def print_table(columns: Sequence[str], rows: Sequence[Sequence[str]], right: Sequence[int] = ()) -> None:
     """Print a table without frames; the columns in ``right`` hold numbers.
 
-    Cells that are too wide for the terminal wrap. With ``fold=False`` they are truncated, so each row is one line.
+    Cells that are too wide for the terminal wrap.
     """
     from rich import box
     from rich.console import Console
@@ -65,7 +69,7 @@ def print_table(
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
     for number, column in enumerate(columns):
         justify: Literal["right", "left"] = "right" if number in right else "left"
-        table.add_column(column, justify=justify, no_wrap=not fold, overflow="fold" if fold else "ellipsis")
+        table.add_column(column, justify=justify, overflow="fold")
     for row in rows:
         table.add_row(*row)
     # A pipe has no width: lines that a script will read are never folded.

@@ -1,18 +1,18 @@
-"""Progress display on stderr: a bar on a terminal, periodic lines otherwise, nothing with --quiet."""
+"""Progress display on stderr: a status line on a terminal, periodic lines otherwise, nothing with --quiet."""
 
 from __future__ import annotations
 
-import sys
+import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
-from functools import partial
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from operator import attrgetter
 from time import monotonic
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
 import click
 
-from feitian_sim.cli.untrusted_input import print_message, printable
+from feitian_sim.cli.status_line import has_terminal, showing_status
+from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.runs.progress import Listener
@@ -20,78 +20,82 @@ if TYPE_CHECKING:
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
 _COMPILING_NOTE = "note: compiling the loops that this run needs, each once for this installation; about a minute"
+_COMPILING = "compiling (first use only)"
 _P = TypeVar("_P")
 
 
 @contextmanager
+def showing_step(step: str, quiet: bool = False) -> Iterator[None]:
+    """On a terminal, show a spinner, the elapsed time and ``step``, until the block reports another step or ends.
+
+    Also say once that loops are being compiled. With ``quiet``, show nothing. Blocks must not be nested.
+    """
+    from feitian_sim.experiments.runs.progress import ACTIVITY
+    from feitian_sim.kernel.jit.compiled import set_compilation_listener
+
+    is_compiling = False
+    has_printed_note = False
+
+    def note_compilation(is_active: bool) -> None:
+        nonlocal is_compiling, has_printed_note
+        is_compiling = is_active
+        if is_active and not has_printed_note:
+            has_printed_note = True
+            print_message(_COMPILING_NOTE)
+
+    def describe() -> str:
+        return f"{_COMPILING}; {ACTIVITY.step}" if is_compiling else str(ACTIVITY)
+
+    if quiet:
+        yield
+        return
+    ACTIVITY.step = step
+    set_compilation_listener(note_compilation)
+    try:
+        with showing_status(describe, _get_start_s()) if has_terminal() else nullcontext():
+            yield
+    finally:
+        set_compilation_listener(None)
+
+
+def _get_start_s() -> float:
+    """Return when the command first showed a step, so that the elapsed time continues from one block to the next."""
+    context = click.get_current_context(silent=True)
+    now_s = time.monotonic()
+    return now_s if context is None else float(context.meta.setdefault("feitian.started_s", now_s))
+
+
+@contextmanager
 def progress_listener(
-    quiet: bool, describe: Callable[[_P], tuple[float, str]], every_s: float = _LINE_EVERY_S
+    quiet: bool, describe: Callable[[_P], tuple[float, str]], first_step: str, every_s: float = _LINE_EVERY_S
 ) -> Iterator[Callable[[_P], None] | None]:
     """Yield a listener that shows progress while the block runs, or None with ``quiet``.
 
     ``describe`` returns the fraction done and a label. Without a terminal, lines are at least ``every_s`` apart.
     """
-    last_s = monotonic()
-    has_printed_note = False
+    from feitian_sim.experiments.runs.progress import ACTIVITY
 
-    def print_line(progress: _P) -> None:
+    last_s = monotonic()
+    is_terminal = has_terminal()
+
+    def show(progress: _P) -> None:
         nonlocal last_s
         if message := getattr(progress, "message", ""):
             print_message(message)
+        elif is_terminal:
+            _, ACTIVITY.step = describe(progress)
         elif monotonic() - last_s >= every_s:
             last_s = monotonic()
             share, label = describe(progress)
             click.echo(f"{share:4.0%}  {label}" if every_s else label, err=True)
 
-    def update_bar(progress: _P) -> None:
-        if message := getattr(progress, "message", ""):
-            bar.console.out(printable(message), highlight=False)
-            return
-        share, label = describe(progress)
-        bar.update(task, completed=share, description=label, refresh=True)
-
-    def show_compilation() -> None:
-        print_note_once(partial(bar.console.out, highlight=False))
-        bar.update(task, description="compiling", refresh=True)
-
-    def print_note_once(write: Callable[[str], None]) -> None:
-        nonlocal has_printed_note
-        if not has_printed_note:
-            has_printed_note = True
-            write(_COMPILING_NOTE)
-
-    if quiet:
-        yield None
-    elif sys.stderr.isatty():
-        with _bar() as (bar, task), _watching_compilation(show_compilation):
-            yield update_bar
-    else:
-        with _watching_compilation(partial(print_note_once, print_message)):
-            yield print_line
+    with showing_step(first_step, quiet):
+        yield None if quiet else show
 
 
-@contextmanager
-def _watching_compilation(listener: Callable[[], None]) -> Iterator[None]:
-    from feitian_sim.kernel.jit.compiled import set_compilation_listener
-
-    set_compilation_listener(listener)
-    try:
-        yield
-    finally:
-        set_compilation_listener(None)
-
-
-def shown_progress(quiet: bool, every_s: float | None = None) -> AbstractContextManager[Listener | None]:
+def shown_progress(
+    quiet: bool, every_s: float | None = None, first_step: str = "loading the scenario"
+) -> AbstractContextManager[Listener | None]:
     """Show the simulated time of a run, or the finished runs of a study."""
-    return progress_listener(quiet, attrgetter("done_ratio", "label"), _LINE_EVERY_S if every_s is None else every_s)
-
-
-@contextmanager
-def _bar() -> Iterator[Any]:
-    from rich.console import Console
-    from rich.progress import BarColumn, TaskProgressColumn, TextColumn
-    from rich.progress import Progress as Bar
-
-    columns = (BarColumn(bar_width=30), TaskProgressColumn(), TextColumn("{task.description}", markup=False))
-    with Bar(*columns, console=Console(stderr=True), transient=True, auto_refresh=False) as bar:
-        yield bar, bar.add_task("", total=1.0)
+    describe = attrgetter("done_ratio", "label")
+    return progress_listener(quiet, describe, first_step, _LINE_EVERY_S if every_s is None else every_s)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from feitian_sim.cli import options
+from feitian_sim.cli.progress import showing_step
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
 if TYPE_CHECKING:
@@ -52,7 +53,7 @@ def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: t
     from feitian_sim.report.figures.study.catalogue import no_figure_reason
 
     folder = locate(directory)
-    with wrapping_os_errors(folder):
+    with wrapping_os_errors(folder), showing_step(f"drawing the figures of {shown_path(folder)}"):
         paths = draw(folder)
     for path in paths:
         if path.suffix.removeprefix(".") in listed_formats:

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_report, print_table, quantity, shown_path
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.output import is_piped, print_json, print_report, print_table, quantity, shown_path
+from feitian_sim.cli.progress import showing_step, shown_progress
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
     try:
         request = request_of(params, file, given)
         if given.get("dry_run"):
-            return _print_dry_run(params, params.prepare(request), given["jobs"], given["as_json"])
+            return _print_dry_run(params, params.prepare(request), given["jobs"], given["as_json"], given["quiet"])
         return execute(params.name, lambda execution: run_study(request, execution), given)
     except ScenarioProblems as error:
         varied = {locate_override(axis): Position(f"--vary {axis.partition('=')[0]}") for axis in given.get("varied", ())}
@@ -87,14 +87,17 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     def show(folder: Path) -> None:
         """Print the report before the figures are drawn, without the warnings that were printed at the start."""
         nonlocal report
-        progress.close()
         report = build_report(folder)
+        progress.close()
         diagnostics = [diagnostic for diagnostic in report.diagnostics if diagnostic not in printed]
         if as_json:
             for diagnostic in diagnostics:
                 print_message(f"{diagnostic.severity}: {diagnostic}")
         else:
             print_report(replace(report, diagnostics=diagnostics), everything=given["everything"])
+        # The reader of a pipe may be writing the report to the same terminal.
+        if not given["no_figures"] and (as_json or not is_piped()):
+            progress.enter_context(showing_step("drawing the figures and the page", given["quiet"]))
 
     with interruptible(), progress:
         execution = execution_of(
@@ -113,7 +116,7 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     return ExitCode.SOME_FAILED if result.failures else ExitCode.FAILED if result.outcome == "missed" else ExitCode.DONE
 
 
-def _print_dry_run(params: StudyKind, study: Study, jobs: int, as_json: bool) -> ExitCode:
+def _print_dry_run(params: StudyKind, study: Study, jobs: int, as_json: bool, quiet: bool) -> ExitCode:
     """Print the planned runs and their estimated cost."""
     from feitian_sim.experiments.estimate.estimate import PILOT_S
 
@@ -121,7 +124,8 @@ def _print_dry_run(params: StudyKind, study: Study, jobs: int, as_json: bool) ->
     # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.
     if count > _PILOT_POINTS:
         variants = [variants[n * (count - 1) // (_PILOT_POINTS - 1)] for n in range(_PILOT_POINTS)]
-    estimates = [params.estimate_point(variant, PILOT_S / len(variants)) for variant in variants]
+    with showing_step("simulating pilot runs", quiet):
+        estimates = [params.estimate_point(variant, PILOT_S / len(variants)) for variant in variants]
     cpu_s = sum(point.cpu_seconds for point in estimates) * count / len(variants) / jobs
     runs, memory_bytes = count * study.run_count, max(point.memory_bytes for point in estimates) * jobs
     if as_json:

@@ -50,7 +50,7 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: t
             if not quiet:
                 click.echo(f"{path.stem} ...", err=True)
             warnings: list[str] = []
-            with shown_progress(quiet) as listener:
+            with shown_progress(quiet, first_step=f"validating {path.stem}") as listener:
                 rows += validate(path, quick=quick, data=data, listener=listener, warn=warnings.append)
             for warning in dict.fromkeys(warnings):
                 click.echo(f"warning: {path.stem}: {warning}", err=True)

@@ -58,12 +58,12 @@ def _verified(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
         shown = [run for run in verification.runs if not run.same] or list(verification.runs)
         print_table(
             ("run", "stored", "repeated", ""),
-            [(str(run.run), run.stored, run.repeated, "same" if run.same else "DIFFERENT") for run in shown[:15]],
+            [(str(run.run), run.stored, run.repeated, "same" if run.same else "DIFFERENT") for run in shown],
         )
-        for name in verification.changed_files[:5]:
+        for name in verification.changed_files:
             click.echo(f"changed since the run: {name}")
         if not verification.ok and verification.other_versions:
-            click.echo("versions differ: " + "; ".join(verification.other_versions[:5]))
+            click.echo("versions differ: " + "; ".join(verification.other_versions))
         if verification.ok and verification.uncompared_files:
             names = dict.fromkeys(
                 "figures/" if name.startswith("figures/") else name for name in verification.uncompared_files

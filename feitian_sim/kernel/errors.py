@@ -18,6 +18,10 @@ class ScenarioError(FeitianError):
     """The user's input is wrong: the message says where, what was found and what would be right."""
 
 
+class PluginError(ScenarioError):
+    """A plug-in has failed, or has broken its contract. No study may take that for a property of the scenario."""
+
+
 class MissingDataError(ScenarioError):
     """A data file that the scenario names is in none of the folders that were searched."""
 

@@ -8,7 +8,7 @@ from inspect import isgenerator, unwrap
 from types import CodeType, FrameType, TracebackType
 from typing import Any
 
-from feitian_sim.kernel.errors import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 
 
 def find_code(function: Any) -> CodeType | None:
@@ -22,10 +22,10 @@ def place_of(program: object, method: str) -> str:
     return f"{code.co_filename}:{code.co_firstlineno}" if code is not None else type(program).__qualname__
 
 
-def invalid_result(policy: object, method: str, result: object, expected: str) -> ScenarioError:
+def invalid_result(policy: object, method: str, result: object, expected: str) -> PluginError:
     """Build the error for a method that returned ``result`` instead of what is ``expected``."""
     name = f"{type(policy).__name__}.{method}"
-    return ScenarioError(f"{place_of(policy, method)}: {name} returned {result!r}; expected {expected}")
+    return PluginError(f"{place_of(policy, method)}: {name} returned {result!r}; expected {expected}")
 
 
 def invalid_yield(generator: Any, value: object) -> TypeError:
@@ -45,12 +45,12 @@ def invalid_yield(generator: Any, value: object) -> TypeError:
 
 
 def require_yield(caller: FrameType, method: str) -> None:
-    """Raise ScenarioError if the call that ``caller`` is making is a statement of its own, which discards its event.
+    """Raise PluginError if the call that ``caller`` is making is a statement of its own, which discards its event.
 
     Watching the event would not do: a loop without ``yield`` never returns to the simulation.
     """
     if _discards_result(caller.f_code, caller.f_lasti):
-        raise ScenarioError(f"{method} does not wait by itself: write `yield self.{method}(...)`")
+        raise PluginError(f"{method} does not wait by itself: write `yield self.{method}(...)`")
 
 
 @lru_cache(maxsize=256)

@@ -12,6 +12,7 @@ from pydantic import Field, model_validator
 from simpy import Event
 
 from feitian_sim.kernel import SECOND, Fact, ScenarioError, Steps, Stream
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.operations.facts import OperationRequested
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.lint import suggestion
@@ -85,7 +86,7 @@ class Controller(CustomLoad):
     def spawn(self, steps: Steps) -> None:
         """Run another generator beside :meth:`run`, such as a timer."""
         if not isgenerator(steps):
-            raise ScenarioError(f"spawn takes a generator, as in self.spawn(self.watch()), not a {type(steps).__name__}")
+            raise PluginError(f"spawn takes a generator, as in self.spawn(self.watch()), not a {type(steps).__name__}")
         self._owner.process(steps)
 
     @property
@@ -207,11 +208,11 @@ class Controller(CustomLoad):
 
 def _check_callback(callback: Callable[[Any], object]) -> None:
     if isgeneratorfunction(callback):
-        raise ScenarioError("a callback cannot yield: pass `lambda fact: self.spawn(self.react(fact))`")
+        raise PluginError("a callback cannot yield: pass `lambda fact: self.spawn(self.react(fact))`")
     try:
         signature(callback).bind(None)
     except TypeError:
-        raise ScenarioError("the callback must be a function that takes one argument, the fact") from None
+        raise PluginError("the callback must be a function that takes one argument, the fact") from None
     except ValueError:
         # Some built-in functions have no signature.
         return

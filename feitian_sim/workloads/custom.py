@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, ClassVar
 from pydantic import ConfigDict, Field
 from simpy import Event
 
-from feitian_sim.kernel import ScenarioError, SimulatedError, Steps
+from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kernel.components import ACTIVE_SIMULATION
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import require_yield
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.workloads.facts import CustomLoadStarted, RequestEnded
@@ -47,20 +48,20 @@ class CustomLoad(PacedLoad):
         """Yield this to wait for a time with a unit, such as ``"1h30m"``. Raises ScenarioError for anything else."""
         require_yield(sys._getframe(1), "sleep")
         if not isinstance(duration, str):
-            raise ScenarioError(
+            raise PluginError(
                 f'sleep takes a time with a unit, such as "30s" or "1h", not {duration!r}; '
                 "for nanoseconds, as in a Duration field, use sleep_ns"
             )
         try:
             return self.sleep_ns(parse_duration(duration))
         except ValueError as error:
-            raise ScenarioError(f"sleep: {error}") from None
+            raise PluginError(f"sleep: {error}") from None
 
     def sleep_ns(self, duration_ns: int) -> Event:
         """Yield this to wait for whole nanoseconds, as in a ``Duration`` field. Raises ScenarioError for other values."""
         require_yield(sys._getframe(1), "sleep_ns")
         if not isinstance(duration_ns, int | Real) or duration_ns < 0 or duration_ns % 1:
-            raise ScenarioError(
+            raise PluginError(
                 f'sleep_ns takes whole nanoseconds, at least 0, not {duration_ns!r}: use round(), or sleep("30s")'
             )
         return ACTIVE_SIMULATION.get().timeout(int(duration_ns))

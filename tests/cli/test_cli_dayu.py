@@ -59,7 +59,6 @@ def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytes
 def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny) == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 35
     assert lines[0].startswith("kuafu 1.1, started at 5.02 s: done after ")
     assert lines[-1].startswith("Explore   feitian explore")
 

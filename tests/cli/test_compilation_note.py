@@ -18,15 +18,17 @@ NOTE = "once for this installation"
 def test_the_note_is_printed_once_unless_quiet(quiet, count, is_terminal, capsys, monkeypatch) -> None:
     monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
     with shown_progress(quiet):
-        report_compilation()
-        report_compilation()
+        report_compilation(True)
+        report_compilation(True)
     assert capsys.readouterr().err.count(NOTE) == count
 
 
 @pytest.mark.slow
 def test_the_parent_prints_the_note_for_a_worker(capsys) -> None:
     with shown_progress(quiet=False), one_process() as pool:
-        future = pool.submit(report_compilation)
+        future = pool.submit(report_compilation, True)
         future.result()
+        wait_for_any([future])
+        pool.submit(report_compilation, False).result()
         wait_for_any([future])
     assert NOTE in capsys.readouterr().err

@@ -102,7 +102,7 @@ def test_a_single_job_has_only_a_duration():
 
 def test_no_table_cuts_a_value(capsys):
     cell = "a long detail " * 20 + "17.3 min"
-    print_table(["detail"], [[cell]], fold=False)
+    print_table(["detail"], [[cell]])
     assert cell in capsys.readouterr().out
 
 

@@ -21,10 +21,10 @@ from feitian_sim.experiments.studies.incidents import (
 )
 from feitian_sim.hardware.config import AddedMachines
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.shortfall import find_shortfall, format_remedy
 from feitian_sim.pangu.config.throttle import ThrottleConfig
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins.loader import PluginFailure
 from feitian_sim.scenario.source.overrides import format_replacement
 
 _MOVED = "pangu.moved_bytes"
@@ -44,7 +44,7 @@ def measure_growth(design: Design) -> Growth | Missing:
                 return Missing("the rebalancing never ends")
             if growing.scenario.load and (idle_s := record.metrics.get(BALANCING)):
                 record = observe_to_end(growing, design.run, idle_s, BALANCING, _VALUES).record
-    except PluginFailure:
+    except PluginError:
         raise
     except ScenarioError as error:
         return Missing(f"no rack can be added: {error}")

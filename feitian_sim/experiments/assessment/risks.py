@@ -16,6 +16,7 @@ from feitian_sim.experiments.losses.figures import YEAR_S, any_loss, falling
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.pangu.durability.config import DurabilityConfig
 from feitian_sim.pangu.durability.outage import estimate_loss_chance, estimate_lost_ratio
@@ -23,7 +24,6 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
-from feitian_sim.scenario.plugins.loader import PluginFailure
 
 #: The share of the machines that do not return after a power outage. Source: 0.5 to 1 % at Yahoo (Shvachko et al., MSST
 #: 2010), once or twice a year (Cidon et al., ATC 2013).
@@ -136,7 +136,7 @@ def estimate_yearly_risk(design: Design) -> Risk | Missing:
     try:
         estimator = LossEstimator(_select_yearly_faults(design.loaded)[0], design.notify, runs, simulates_years=False)
         finding = estimator.verdict(["biasing"]).findings["biasing"]
-    except PluginFailure:
+    except PluginError:
         raise
     except ScenarioError as error:
         return Missing(str(error))

@@ -25,9 +25,10 @@ from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.result import Context, Steps
 from feitian_sim.experiments.studies.study import Point, Study, points_of
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import dump_diagnostics
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins.loader import PluginFailure, blaming
+from feitian_sim.scenario.plugins.loader import blaming
 
 _Notify = Callable[[str], None]
 #: Today's design, if this process has it.
@@ -189,7 +190,7 @@ def _compute(
     try:
         with blaming(tuple(part.own for part in loaded.policies)):
             return work(loaded, notify)
-    except PluginFailure:
+    except PluginError:
         raise
     except ScenarioError as error:
         return dump_record(_Result(rejection_reason=str(error)))

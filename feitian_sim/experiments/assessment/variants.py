@@ -12,6 +12,7 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, is_condition_axis
 from feitian_sim.experiments.studies.variant_warnings import warn_of_shared_rule
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.lint import dotted
@@ -19,7 +20,6 @@ from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.plugins.loader import PluginFailure
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT, WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement, locate_override
 
@@ -53,7 +53,7 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     for point, variant in study.variants.items():
         try:
             variants[point] = _locate_warnings(_derive(variant, allows_unbatched=allows_unbatched), request.overrides)
-        except PluginFailure:
+        except PluginError:
             raise
         except ScenarioProblems as error:
             # A misspelled name or option is a mistake to correct, not a property of the policy.

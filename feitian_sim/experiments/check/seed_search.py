@@ -14,7 +14,6 @@ from concurrent.futures import Future, ProcessPoolExecutor
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import islice
-from time import monotonic
 
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.cost_limits import scenario_limits
@@ -48,7 +47,6 @@ class SearchProgress:
     #: The share of the seeds or of the budget that is used up, from 0 to 1.
     share: float
     failed: int
-    elapsed_s: float
 
 
 @dataclass
@@ -130,7 +128,7 @@ def search_seeds(
         seeds = generator.check.seeds
     if generator.limits is None:
         generator.limits = scenario_limits(generator)
-    found, started_s = SearchResult(), monotonic()
+    found = SearchResult()
     numbers = range(first, first + (seeds or sys.maxsize))
     size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
     pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 else []
@@ -145,7 +143,7 @@ def search_seeds(
             found.take(finding)
             share = min(1.0, max(found.seeds / len(numbers), found.events / budget if budget else 0.0))
             if reported is not None:
-                reported(SearchProgress(found.seeds, seeds, share, len(found.failed), monotonic() - started_s))
+                reported(SearchProgress(found.seeds, seeds, share, len(found.failed)))
             if share == 1 or (max_failures is not None and len(found.failed) >= max_failures):
                 break
             raise_if_requested()

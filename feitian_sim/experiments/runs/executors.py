@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import ExitStack
-from functools import cache, partial
+from functools import cache
 from itertools import chain
 from multiprocessing import forkserver
 from multiprocessing.connection import Connection
@@ -30,14 +30,7 @@ from typing import Any, Protocol, TypeVar
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.progress import print_note
 from feitian_sim.experiments.runs.same_code import inherited, source_hash
-from feitian_sim.experiments.runs.task import (
-    Job,
-    execute_task,
-    failure_reason,
-    measure_compiling,
-    other_code,
-    run_task_on_worker,
-)
+from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason, other_code, run_task_on_worker
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
 from feitian_sim.process_lock import released
@@ -48,6 +41,8 @@ _R = TypeVar("_R")
 _DEATHS = 2
 _CHECK_EVERY_S = 0.5
 _DASK_TIMEOUT_S = 10
+#: The process ids of the local workers that are compiling a loop.
+_compiling_workers: set[int] = set()
 
 
 class Engine(Protocol):
@@ -55,8 +50,6 @@ class Engine(Protocol):
 
     #: The number of tasks that share this machine's memory.
     jobs: int
-    #: The wall seconds that its finished tasks have spent on compiling loops, in all processes together.
-    compiling_s: float
 
     def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """Yields the number of each task as it finishes, with its result or the reason why it failed."""
@@ -69,7 +62,6 @@ class InProcessEngine:
     """Executes tasks in this process, one after the other."""
 
     jobs = 1
-    compiling_s = 0.0
 
     def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`."""
@@ -80,9 +72,7 @@ class InProcessEngine:
             number = next_task(tasks, waiting, [last_key], slot=0)
             waiting.remove(number)
             last_key = tasks[number].layout_key
-            outcome, compiling_s = measure_compiling(execute_task, tasks[number], len(waiting))
-            self.compiling_s += compiling_s
-            yield number, outcome
+            yield number, execute_task(tasks[number], len(waiting))
 
     def close(self) -> None:
         """Free the layouts, which stay between the batches of a study."""
@@ -94,7 +84,6 @@ class LocalEngine:
 
     def __init__(self, jobs: int) -> None:
         self.jobs = jobs
-        self.compiling_s = 0.0
         self._pools: list[ProcessPoolExecutor] = []
 
     def close(self) -> None:
@@ -108,7 +97,7 @@ class LocalEngine:
         deaths: Counter[int] = Counter()
         pools = self._pools
         pools += [one_process() for _ in range(min(self.jobs, len(waiting)) - len(pools))]
-        running: dict[Future[tuple[_R | str, float]], tuple[int, int]] = {}
+        running: dict[Future[_R | str], tuple[int, int]] = {}
         last_keys = [""] * len(pools)
 
         def replace_process(slot: int) -> None:
@@ -121,11 +110,11 @@ class LocalEngine:
                 waiting.remove(number)
                 last_keys[slot] = tasks[number].layout_key
                 try:
-                    future = pools[slot].submit(measure_compiling, execute_task, tasks[number], len(waiting))
+                    future = pools[slot].submit(execute_task, tasks[number], len(waiting))
                 except BrokenProcessPool:
                     # The process died between two tasks.
                     replace_process(slot)
-                    future = pools[slot].submit(measure_compiling, execute_task, tasks[number], len(waiting))
+                    future = pools[slot].submit(execute_task, tasks[number], len(waiting))
                 running[future] = (slot, number)
 
         try:
@@ -137,9 +126,7 @@ class LocalEngine:
                     slot, number = running.pop(future)
                     outcome: _R | str | None
                     try:
-                        result, compiling_s = _result(future)
-                        outcome = result
-                        self.compiling_s += compiling_s
+                        outcome = _result(future)
                     except BrokenProcessPool:
                         replace_process(slot)
                         outcome = _after_death(number, deaths, waiting)
@@ -162,16 +149,20 @@ def wait_for_any(futures: Iterable[Future[_R]]) -> set[Future[_R]]:
 
 @cache
 def _open_compilation_pipe() -> tuple[Connection, Connection]:
-    """Return both ends of the pipe into which local workers write an empty message when they start to compile."""
+    """Return both ends of the pipe into which local workers write when they start and stop to compile."""
     return multiprocessing.Pipe(duplex=False)
 
 
 def _relay_compilations() -> None:
-    """Report in this process the compilations that its local workers have started since the last call."""
+    """Report in this process whether any of its local workers is compiling."""
     receiver, _ = _open_compilation_pipe()
     while receiver.poll():
-        receiver.recv_bytes()
-        report_compilation()
+        process_id, is_active = receiver.recv()
+        if is_active:
+            _compiling_workers.add(process_id)
+        else:
+            _compiling_workers.discard(process_id)
+        report_compilation(bool(_compiling_workers))
 
 
 def next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_keys: Sequence[str], slot: int) -> int:
@@ -191,7 +182,6 @@ class DaskEngine:
     def __init__(self, address: str | None, jobs: int) -> None:
         self._address = address
         self.jobs = jobs
-        self.compiling_s = 0.0
         self._stack = ExitStack()
         self._executor: Executor | None = None
 
@@ -239,8 +229,8 @@ class DaskEngine:
 
     def _through(self, executor: Executor, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         code = source_hash()
-        running: dict[Future[tuple[_R | str, float]], int] = {
-            executor.submit(measure_compiling, run_task_on_worker, code, task, len(tasks) - started): number
+        running: dict[Future[_R | str], int] = {
+            executor.submit(run_task_on_worker, code, task, len(tasks) - started): number
             for started, (number, task) in enumerate(tasks.items(), 1)
         }
         try:
@@ -248,9 +238,7 @@ class DaskEngine:
                 done = wait_for_any(running)
                 for future in sorted(done, key=lambda finished: running[finished]):
                     number = running.pop(future)
-                    outcome, compiling_s = _of_same_code(future)
-                    self.compiling_s += compiling_s
-                    yield number, _seen_here(tasks[number], outcome)
+                    yield number, _seen_here(tasks[number], _of_same_code(future))
         finally:
             for future in running:
                 future.cancel()
@@ -298,7 +286,7 @@ def one_process() -> ProcessPoolExecutor:
 
 def _start_worker(compilations: Connection) -> None:
     """Ignore Ctrl-C, which the parent handles, report compilations to the parent, and end when the parent ends."""
-    set_compilation_listener(partial(compilations.send_bytes, b""))
+    set_compilation_listener(lambda is_active: compilations.send((os.getpid(), is_active)))
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     parent = multiprocessing.parent_process()
     if parent is not None:
@@ -316,6 +304,10 @@ def _kill(pool: ProcessPoolExecutor) -> None:
     pool.shutdown(wait=False, cancel_futures=True)
     for process in processes:
         process.kill()
+    # A killed worker does not report the end of its compilation.
+    _relay_compilations()
+    _compiling_workers.difference_update(process.pid for process in processes)
+    report_compilation(bool(_compiling_workers))
 
 
 def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R | str | None:
@@ -327,17 +319,17 @@ def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R |
     return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
 
 
-def _result(future: Future[tuple[_R | str, float]]) -> tuple[_R | str, float]:
+def _result(future: Future[_R | str]) -> _R | str:
     try:
         return future.result()
     except BrokenProcessPool:
         raise
     except Exception as error:
-        return failure_reason(error), 0.0
+        return failure_reason(error)
 
 
-def _of_same_code(future: Future[tuple[_R | str, float]]) -> tuple[_R | str, float]:
-    """Return a Dask task's outcome, and its seconds of compilation.
+def _of_same_code(future: Future[_R | str]) -> _R | str:
+    """Return a Dask task's outcome.
 
     Raises EnvironmentFailure if the worker does not have this package or has a different version.
     """
@@ -347,7 +339,7 @@ def _of_same_code(future: Future[tuple[_R | str, float]]) -> tuple[_R | str, flo
         # Tasks catch their own errors, so this one means that the worker could not even read the task.
         raise EnvironmentFailure(other_code(f"{type(error).__name__}: {error}")) from None
     except Exception as error:
-        return failure_reason(error), 0.0
+        return failure_reason(error)
 
 
 def _seen_here(task: Job[_R], outcome: _R | str) -> _R | str:

@@ -17,7 +17,7 @@ from feitian_sim.experiments.results.confinement import confined, remove
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.results.store import wrapping_os_errors
-from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.jit.forecast import tracking_run
@@ -85,7 +85,7 @@ def run_once(
         if staged is not None and monotonic() - flushed_s >= _FLUSH_EVERY_S:
             cast("FactTables", platform.facts).flush()
             flushed_s = monotonic()
-        reporter.notify(place, platform.sim.now / SECOND, platform.sim.event_count)
+        reporter.notify(place, platform.sim.now / SECOND)
 
     def prepare() -> None:
         if staged is not None:
@@ -96,7 +96,8 @@ def run_once(
 
     # Around both, since the collector would search all that was built between the two.
     with less_collection():
-        platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
+        with ACTIVITY.doing("setting up the cluster and its data"):
+            platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
         try:
             with tracking_run(lambda: platform.sim.now / max(1, loaded.scenario.duration)):
                 ran = platform.run(

@@ -27,7 +27,7 @@ from feitian_sim.experiments.runs.segments import measure_segments, write_segmen
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
-from feitian_sim.kernel.jit.compiled import get_compiling_s
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.jit.forecast import start_task
 from feitian_sim.kernel.signals import deferred
 from feitian_sim.process_lock import exclusive
@@ -35,7 +35,7 @@ from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, recording
 from feitian_sim.scenario.platform.layouts import release_layout
 from feitian_sim.scenario.plugins.inputs import find_unhashed_input
-from feitian_sim.scenario.plugins.loader import PluginFailure, unloading_user_modules
+from feitian_sim.scenario.plugins.loader import unloading_user_modules
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 
@@ -199,7 +199,7 @@ def run_task(task: Task) -> Outcome:
 
 
 class PluginReason(str):
-    """Why a task failed, if the cause is an exception in a plug-in."""
+    """Why a task failed, if the cause is an error of a plug-in."""
 
     __slots__ = ()
 
@@ -208,7 +208,7 @@ def failure_reason(error: Exception) -> str:
     """Return why a task failed. Raises an EnvironmentFailure again: with a full disk, the other tasks would fail too."""
     if isinstance(error, EnvironmentFailure):
         raise error
-    if isinstance(error, PluginFailure):
+    if isinstance(error, PluginError):
         return PluginReason(error)
     # The message of a ScenarioError names its place by itself, down to the line of a user-defined class.
     return str(error) if isinstance(error, ScenarioError) else f"{type(error).__name__}: {error}"
@@ -240,7 +240,7 @@ class DocumentTask:
         with trusting(self.spec.trust), staged_run(self.folder) as staged, wrapping_os_errors(self.folder):
             try:
                 document = self.compute(load_spec(self.spec), make_folder(staged), self.notify or (lambda _: None))
-            except PluginFailure as error:
+            except PluginError as error:
                 return PluginReason(error)
             except (ScenarioError, SimulatedError) as error:
                 return str(error)
@@ -255,13 +255,6 @@ def execute_task(task: Job[_R_co], later_tasks: int) -> _R_co | str:
     """Execute a task. The number of tasks that are still to start decides whether compiling a loop pays."""
     start_task(later_tasks)
     return task.execute()
-
-
-def measure_compiling(call: Callable[..., _R_co], *arguments: object) -> tuple[_R_co, float]:
-    """Return the result of a call, and the wall seconds of it that this process has spent on compiling loops."""
-    before_s = get_compiling_s()
-    result = call(*arguments)
-    return result, get_compiling_s() - before_s
 
 
 def run_task_on_worker(code: str, task: Job[_R_co], later_tasks: int) -> _R_co | str:

@@ -35,6 +35,7 @@ from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.runtime.lint import nearest
@@ -253,6 +254,8 @@ class _Simulator:
         if probe not in self._loaded and probe not in self.invalid:
             try:
                 self._loaded[probe] = [self._load(point, probe) for point in self._study.points]
+            except PluginError:
+                raise
             except ScenarioError:
                 self.invalid.add(probe)
         return probe in self._loaded

@@ -109,6 +109,7 @@ def _describe_ranking(findings: Findings) -> list[str]:
     return [
         f"{ranking} {verdict} {counted(len(upsets), 'change')}.",
         *(describe_upset(findings, upset) for upset in upsets[:_MAX_UPSETS]),
+        *([f"--all lists all {len(upsets)} changes."] if len(upsets) > _MAX_UPSETS else []),
     ]
 
 

@@ -2,7 +2,7 @@
 
 Finished work is never lost. A task whose files are intact is not executed again, provided that the same study and code
 wrote them (:mod:`.reuse`). Other earlier results are kept beside the new ones.
-Whatever stops a study, its finished tasks stay in a folder that cannot be taken for a complete result.
+Whatever stops a study, its finished runs stay in a folder that cannot be taken for a complete result.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ from contextlib import closing, contextmanager, suppress
 from dataclasses import asdict, replace
 from functools import cached_property
 from pathlib import Path
-from time import monotonic
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import link, list_files, remove, remove_files, write_file, write_files
@@ -31,7 +30,7 @@ from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import LocalEngine
-from feitian_sim.experiments.runs.progress import Step
+from feitian_sim.experiments.runs.progress import ACTIVITY, Step
 from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.segments import join_segments
@@ -46,9 +45,9 @@ from feitian_sim.experiments.studies.request import Provenance, StudyRequest, re
 from feitian_sim.experiments.studies.result import Context, Execution, StudyResult
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
-from feitian_sim.kernel import SECOND, EnvironmentFailure
+from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.scenario.lint.batched_limits import max_jobs
 from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.resolved import resolved_overrides
@@ -101,7 +100,9 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
         try:
             return runner.run()
         except BaseException as error:
-            if folder.placed is None:
+            if folder.placed is None and isinstance(error, ScenarioError):
+                runner.abandon(error)
+            elif folder.placed is None:
                 runner.keep(error)
             raise
         finally:
@@ -198,18 +199,17 @@ class _Runner:
                 missing.append(self._restore_presets(task))
         self._write_plan()
         engine = self._execution.engine
-        started_s = monotonic()
-        compiling_before_s = engine.compiling_s
         if missing and not self._is_stopped(tasks):
-            for count, (number, outcome) in enumerate(engine.outcomes(dict(enumerate(missing))), 1):
+            ACTIVITY.step = self._describe_progress().label
+            for number, outcome in engine.outcomes(dict(enumerate(missing))):
                 outcomes[missing[number].folder] = (
                     self._name_original_files(outcome) if isinstance(outcome, str) else outcome
                 )
-                # Compilation does not recur. The processes that have finished a task went through it side by side.
-                compiling_s = (engine.compiling_s - compiling_before_s) / min(count, engine.jobs)
-                self._report((monotonic() - started_s - compiling_s) / count * (len(missing) - count))
+                if self._execution.listener is not None:
+                    self._execution.listener(self._describe_progress())
                 if self._is_stopped(tasks):
                     break
+        ACTIVITY.step = "summarizing the results"
         return [outcomes.get(task.folder) for task in tasks]
 
     def _restore_presets(self, task: Job[Any]) -> Job[Any]:
@@ -249,17 +249,13 @@ class _Runner:
                 return True
         return False
 
-    def _report(self, left_s: float) -> None:
+    def _describe_progress(self) -> Step:
         done, count = len(self._context.outcomes), len(self._variants)
         if self._kind.is_search:
-            # A search does not know its length, so the bar only approaches its end.
-            step = Step(1 - 0.97**done, f"{self._context.phase or 'searching'}: {done} done")
-        else:
-            left = f", {format_quantity(max(left_s, 1.0), 's')} left" * (done < count)
-            phase = f"{self._context.phase}: " if self._context.phase else ""
-            step = Step(done / count, f"{phase}{done} of {count} runs{left}")
-        if self._execution.listener is not None:
-            self._execution.listener(step)
+            # A search does not know its length, so its share only approaches the end.
+            return Step(1 - 0.97**done, f"{self._context.phase or 'searching'}: {counted(done, 'run')} finished")
+        phase = self._context.phase or "simulating"
+        return Step(done / count, f"{phase}: {done} of {count} runs finished" if count > 1 else phase)
 
     def _present(self, result: StudyResult[Any]) -> list[Exception]:
         """Write the manifest and the figures. Return the errors of the presentation, which must not cost the results."""
@@ -279,6 +275,21 @@ class _Runner:
         # The figures are drawn from a complete folder, and the second manifest lists them, too.
         self._write_manifest(result, status)
         return errors
+
+    def abandon(self, error: ScenarioError) -> None:
+        """End the study after a mistake in its input. Resuming would only repeat the mistake, so it is not advised.
+
+        Finished runs stay in the hidden working folder, from which the same study takes them if the mistake was outside
+        its scenario. Tasks that only prepare runs, or that found the mistake, are deleted.
+        """
+        folder = self._folder
+        with suppress(OSError):
+            remove_unfinished(folder.path)
+            runs = [run for run in finished_runs(folder.path) if run.name.startswith("run=")]
+            if runs:
+                error.add_note(f"{counted(len(runs), 'finished run')} can be found in {folder.path}")
+            else:
+                remove(folder.path, "runs")
 
     def keep(self, error: BaseException) -> None:
         """Move the finished tasks to a folder that is marked as interrupted, and say so in a note on ``error``."""

@@ -25,6 +25,7 @@ from feitian_sim.experiments.studies.axis_checks import check_overlaps, keeps_ke
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.labels import Detail, choose_detail, describe_value, is_event_key
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, diagnose_problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.runtime.lint import KeyPath
@@ -271,6 +272,8 @@ def study_of(
     for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or points_of(axes):
         try:
             variants[point] = load_at(point, lint) if point.values else base
+        except PluginError:
+            raise
         except ScenarioError as error:
             if not listed:
                 raise

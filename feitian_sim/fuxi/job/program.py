@@ -18,7 +18,8 @@ from operator import index
 from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.fuxi.job.split import Split
-from feitian_sim.kernel import ScenarioError, Stream
+from feitian_sim.kernel import Stream
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import place_of
 
 _REFERENCE = re.compile(r"^[^:\n]+\.py:[A-Za-z_]\w*$")
@@ -115,7 +116,7 @@ def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceView
     if 0 <= whole <= _LARGEST:
         return whole
     unit = "nanoseconds" if method.endswith("_ns") else "bytes"
-    raise ScenarioError(
+    raise PluginError(
         f"{place_of(program, method)}: {type(program).__name__}.{method} gives {reported!r} for instance "
         f"{instance.number} "
         f"of task {instance.task}: whole {unit} are wanted, from 0 to {_LARGEST:,}"
@@ -126,7 +127,7 @@ def failure(program: MayFail, instance: InstanceView, attempt: int) -> str:
     """The error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
     reported = program.failure(instance, attempt)
     if not isinstance(reported, str):
-        raise ScenarioError(
+        raise PluginError(
             f"{place_of(program, 'failure')}: {type(program).__name__}.failure gives {reported!r} for instance "
             f"{instance.number} of task {instance.task}: a text is wanted, empty when the attempt does not fail"
         )

@@ -13,6 +13,7 @@ from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.job_file import job_of
 from feitian_sim.fuxi.job.program import JobProgram, JobView, is_reference, key_of
 from feitian_sim.kernel import ScenarioError, Stream, StrictModel
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import place_of
 
 
@@ -48,7 +49,7 @@ class OwnJob(StrictModel):
             return reported
         source = f"{place_of(own, 'describe')}: {type(own).__name__}.describe"
         if not isinstance(reported, Mapping):
-            raise ScenarioError(f"{source} returns {reported!r}: it must return a mapping, like a job in YAML")
+            raise PluginError(f"{source} returns {reported!r}: it must return a mapping, like a job in YAML")
         return job_of({"name": type(own).__name__, **reported}, source)
 
 

@@ -24,7 +24,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import cache, partial, wraps
 from pathlib import Path
-from time import monotonic, thread_time  # noqa: TID251 (it only chooses between forms with equal results)
+from time import thread_time  # noqa: TID251 (it only chooses between forms with equal results)
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, Literal, TypeVar, cast
 
@@ -63,10 +63,9 @@ class _Process:
     interpreted_s: float = 0.0
     is_interpreting: bool = False
     has_started_numba: bool = False
-    #: The wall time in the compiler, and the estimated CPU time of the loops that were not in the cache.
-    compiling_s: float = 0.0
+    #: The estimated CPU time of the loops that were not in the cache.
     invested_s: float = 0.0
-    listener: Callable[[], None] | None = None
+    listener: Callable[[bool], None] | None = None
 
 
 _process = _Process("never" if os.environ.get("NUMBA_DISABLE_JIT") == "1" else os.environ.get("FEITIAN_COMPILE", "auto"))
@@ -143,20 +142,15 @@ def compiling(mode: Literal["always", "never", "auto"]) -> Iterator[None]:
         _process.mode = previous
 
 
-def set_compilation_listener(listener: Callable[[], None] | None) -> None:
-    """Set the function that is called before each loop that is not in the cache is compiled."""
+def set_compilation_listener(listener: Callable[[bool], None] | None) -> None:
+    """Set the function that is called with True before a loop that is not in the cache is compiled, and then False."""
     _process.listener = listener
 
 
-def report_compilation() -> None:
-    """Notify the listener that this process, or one of its workers, starts to compile a loop."""
+def report_compilation(is_active: bool) -> None:
+    """Tell the listener whether this process, or one of its workers, is compiling a loop."""
     if _process.listener is not None:
-        _process.listener()
-
-
-def get_compiling_s() -> float:
-    """Return the wall time for which this process has compiled or loaded loops, or waited for another to do so."""
-    return _process.compiling_s
+        _process.listener(is_active)
 
 
 def find_cache_folder() -> Path | None:
@@ -260,18 +254,16 @@ class _Loop:
 
     def _compile(self, compile_for: Callable[..., Any], *arguments: Any) -> Any:
         """Load or compile the code for the types of ``arguments``, and return its entry point."""
-        started_s = monotonic()
         marker = self._locate_marker(arguments)
-        if marker is None or not marker.exists():
-            report_compilation()
-            _process.invested_s += _estimate_compile_s(self._function)
         with ExitStack() as stack:
+            if marker is None or not marker.exists():
+                report_compilation(True)
+                stack.callback(report_compilation, False)
+                _process.invested_s += _estimate_compile_s(self._function)
             if marker is not None:
                 stack.enter_context(using_cache(marker))
             with _import_backend().handling_signals_between_steps():
-                entry = compile_for(*arguments)
-        _process.compiling_s += monotonic() - started_s
-        return entry
+                return compile_for(*arguments)
 
 
 def _has_definite_layout(value: Any) -> bool:

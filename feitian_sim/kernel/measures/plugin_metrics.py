@@ -7,7 +7,7 @@ import re
 from numbers import Real
 
 from feitian_sim.kernel.components import ACTIVE_SIMULATION
-from feitian_sim.kernel.errors import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.facts import Fact, fact
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, rows
 
@@ -35,9 +35,9 @@ def record_metric(name: str, value: float = 1.0) -> None:
     Raises ScenarioError for an invalid name or value.
     """
     if not isinstance(name, str) or not _NAME.fullmatch(name):
-        raise ScenarioError(f"{name!r} cannot name a metric: use lower-case letters, digits and _, as in 'queue_wait_s'")
+        raise PluginError(f"{name!r} cannot name a metric: use lower-case letters, digits and _, as in 'queue_wait_s'")
     if not isinstance(value, Real) or not math.isfinite(value):
-        raise ScenarioError(f"the value of the metric {name} is {value!r}: record a finite number")
+        raise PluginError(f"the value of the metric {name} is {value!r}: record a finite number")
     if (sim := ACTIVE_SIMULATION.get(None)) is not None:
         sim.emit(PluginSample(name, float(value)))
 

@@ -6,7 +6,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import field
 
 from feitian_sim.hardware import Flow, TrafficClass
-from feitian_sim.kernel import ScenarioError, record
+from feitian_sim.kernel import record
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.pangu.content.extents import Extent
 from feitian_sim.pangu.messages.chunks import PullChunk
@@ -68,9 +69,7 @@ class StripePlace:
             return None
         if order and (fault := code.find_fault(piece, missing, reads)):
             place = place_of(code, "repair_reads")
-            raise ScenarioError(
-                f"{place}: pangu.redundancy: for piece {piece}, {type(code).__name__}.repair_reads {fault}"
-            )
+            raise PluginError(f"{place}: pangu.redundancy: for piece {piece}, {type(code).__name__}.repair_reads {fault}")
         return {index: reads[index] for index in sorted(reads) if index not in zeros}
 
     def to_ranges(self, code: Redundancy, reads: Mapping[int, Sequence[int]]) -> Ranges:

@@ -22,6 +22,7 @@ import numpy.typing as npt
 from pydantic import PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -582,4 +583,4 @@ def _invalid_result(policy: PlacementPolicy, text: str) -> ScenarioError:
     own = next((method for method in methods if method not in (None, PlacementPolicy.place_many)), None)
     code = find_code(own)
     where = f"{code.co_filename}:{code.co_firstlineno}: in {code.co_name}: " if code is not None else ""
-    return ScenarioError(f"{where}{type(policy).__name__} {text}")
+    return PluginError(f"{where}{type(policy).__name__} {text}")

@@ -15,7 +15,8 @@ from typing import Literal
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel import ScenarioError, StrictModel
+from feitian_sim.kernel import StrictModel
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
@@ -91,12 +92,12 @@ def checked_trees(plan: RepairPlan, repair: PieceRepair) -> tuple[Tree, ...]:
     trees = plan.route(repair)
     where = f"{place_of(plan, 'route')}: pangu.coding.repair_plan: {type(plan).__name__}.route returned"
     if not isinstance(trees, Sequence) or not trees:
-        raise ScenarioError(f"{where} {trees!r}: return a list with a tree for each slice, at least one")
+        raise PluginError(f"{where} {trees!r}: return a list with a tree for each slice, at least one")
     for number, tree in enumerate(trees):
         if number and tree is trees[number - 1]:
             continue
         if not isinstance(tree, Mapping) or tree.keys() != repair.helpers.keys() or find_height(tree) < 0:
-            raise ScenarioError(
+            raise PluginError(
                 f"{where} the tree {tree!r}: map each of the helpers {list(repair.helpers)} to another one or to "
                 "TARGET, without a cycle"
             )

@@ -18,8 +18,8 @@ from pydantic import BaseModel
 from feitian_sim.faults.custom import CustomFault
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.runtime.lint import ScenarioProblems, nearest
-from feitian_sim.scenario.plugins.loader import OwnClass, fields_of
+from feitian_sim.runtime.lint import nearest
+from feitian_sim.scenario.plugins.loader import OwnClass, PluginFailure, fields_of
 from feitian_sim.scenario.plugins.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad
 
@@ -28,9 +28,9 @@ _CLOSED_BASES = (Component, CustomLoad, CustomFault)
 
 
 def check_class(own: OwnClass) -> None:
-    """Raise ScenarioProblems with the mistakes in an imported class, each at its line in the user's code."""
+    """Raise PluginFailure with the mistakes in an imported class, each at its line in the user's code."""
     if mistakes := list(_find_mistakes(own)):
-        raise ScenarioProblems(mistakes)
+        raise PluginFailure(mistakes)
 
 
 def list_likely_mistakes(own: OwnClass) -> Iterator[str]:

@@ -29,7 +29,7 @@ from pydantic import BaseModel, ConfigDict, TypeAdapter, ValidationError, create
 
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.kernel.components import Component
-from feitian_sim.kernel.errors import FeitianError
+from feitian_sim.kernel.errors import FeitianError, PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.runtime.lint import ScenarioProblems, nearest, suggestion
@@ -223,8 +223,8 @@ def fields_of(made: type[Any]) -> tuple[str, ...]:
     return tuple(info.name for info in fields(made) if info.init) if is_dataclass(made) else ()
 
 
-class PluginFailure(ScenarioProblems):
-    """An unexpected exception that a plug-in has caused. No study may take it for a property of the scenario."""
+class PluginFailure(ScenarioProblems, PluginError):
+    """The error of a plug-in, with its position in the user's code."""
 
 
 def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
@@ -232,7 +232,7 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
 
     The files of a class's base classes count too. A ScenarioError is converted only if it was raised within the class.
     """
-    if isinstance(error, ScenarioError) and type(error) is not ScenarioError:
+    if isinstance(error, ScenarioError) and type(error) not in (ScenarioError, PluginError):
         return None
     files = {file: own for own in classes for file in _files_of(own)}
     for frame in _frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
@@ -241,7 +241,8 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
             position = Position(frame.filename, frame.lineno or 1, 1)
             problem = Problem(position, f"{_format(error)} (in {frame.name}){remedy}")
             # A plug-in raises an error of the simulator on purpose, for example when a cluster is too small for it.
-            return ScenarioProblems([problem]) if isinstance(error, FeitianError) else PluginFailure([problem])
+            is_deliberate = isinstance(error, FeitianError) and not isinstance(error, PluginError)
+            return ScenarioProblems([problem]) if is_deliberate else PluginFailure([problem])
     return None
 
 

@@ -20,8 +20,6 @@ from feitian_sim.experiments.assessment.model import Clients, RepairOutcome
 from feitian_sim.experiments.assessment.observed import list_run_settings, reload
 from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.compare.compare import Compare
-from feitian_sim.experiments.runs import task
-from feitian_sim.experiments.studies import runner
 from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss, parse_incidents
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.request_budget import list_budget_settings
@@ -293,19 +291,6 @@ def test_memory_is_checked_before_any_work(tmp_path: Path, monkeypatch: pytest.M
     monkeypatch.setattr(assessment_study, "assess_designs", lambda *_, **_options: pytest.fail("assessed"))
     with pytest.raises(ScenarioError, match=r"3: too large"):
         run_study(_create_request(tmp_path, "disk", sweep={"pangu.replicas": [2, 3]}), Execution(tmp_path))
-
-
-def test_the_time_left_leaves_out_compilation(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The first of two runs takes 50 s, of which it compiles for 40 s."""
-    monkeypatch.setattr(runner, "monotonic", iter([0.0, 50.0]).__next__)
-    monkeypatch.setattr(task, "get_compiling_s", iter([0.0, 40.0]).__next__)
-
-    def interrupt(step: Any) -> None:
-        raise InterruptedError(step.label)
-
-    request = _create_request(tmp_path, pangu=SCENARIO["pangu"] | {"model": "batched"}, sweep={"pangu.replicas": [2, 3]})
-    with pytest.raises(Exception, match="1 of 2 runs, 10 s left"):
-        run_study(request, Execution(tmp_path, listener=interrupt))
 
 
 @pytest.mark.slow

@@ -225,7 +225,6 @@ def test_the_command_says_the_same_or_where(
     assert "last common event  event " in shown
     assert "[feitian_sim/workloads/hardware/request_queue.py:" in shown
     assert "first fact in B    hardware.request(" in shown
-    assert len(shown.splitlines()) <= 25
 
 
 def test_the_command_answers_in_json(

@@ -38,7 +38,7 @@ import os, signal, feitian_sim
 from feitian_sim.experiments.runs import progress, single_run
 from feitian_sim.kernel import tables
 {setting}
-def notify(self, place, now_s, events):
+def notify(self, place, now_s):
     if now_s > 2:
         os.kill(os.getpid(), signal.SIGKILL)
 progress.ProgressReporter.notify = notify

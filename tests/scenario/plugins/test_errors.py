@@ -12,6 +12,7 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -250,5 +251,21 @@ def test_a_wrong_result_names_the_method(kind: str, result: str, tmp_path: Path)
     file = write(tmp_path, KINDS[kind])
     source = tmp_path / "mine.py"
     source.write_text(source.read_text().replace("raise ValueError('planted')", f"return {result}"))
-    with pytest.raises(ScenarioError, match=r"mine.py:5"):
+    with pytest.raises(PluginError, match=r"mine.py:5"):
         build(load(file)).run()
+
+
+@pytest.mark.parametrize("body", ["raise ValueError('planted')", "return None", "return 999"])
+def test_a_broken_policy_beside_a_sound_one_fails_an_assessment(body: str, tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "mine.py").write_text(
+        "from feitian_sim.pangu.placement import PlacementPolicy\n\n"
+        f"class Mine(PlacementPolicy):\n    def next_server(self, *arguments, **options):\n        {body}\n"
+    )
+    (tmp_path / "small.yaml").write_text(
+        "name: small\nduration: 1m\n"
+        "cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 1, disk: {capacity: 1GB}}}\n"
+        "pangu: {model: batched, dataset: {fill: 20%}}\n"
+    )
+    options = f"--quick --vary pangu.placement=pangu,{MINE} --incidents disk --no-figures -j 1"
+    assert invoke(["assess", "small.yaml", *options.split()]) == ExitCode.SOME_FAILED

@@ -11,7 +11,8 @@ from bisect import bisect_left
 from typing import Protocol
 
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
-from feitian_sim.kernel import ScenarioError, Stream, StrictModel
+from feitian_sim.kernel import Stream, StrictModel
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 
 
@@ -56,5 +57,5 @@ def chosen(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shap
         own = vars(type(policy)).get("choose")
         code = find_code(own)
         where = f"{code.co_filename}:{code.co_firstlineno}: " if code is not None else ""
-        raise ScenarioError(f"{where}{type(policy).__name__} chose machine {machine}, which is not among the candidates")
+        raise PluginError(f"{where}{type(policy).__name__} chose machine {machine}, which is not among the candidates")
     return machine

@@ -8,7 +8,8 @@ from typing import Literal
 import numpy as np
 from pydantic import Field
 
-from feitian_sim.kernel import ScenarioError, StrictModel
+from feitian_sim.kernel import StrictModel
+from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.services.ecs.placement.hosts import CPU, GPU, MEMORY, Floats, HostTable, Mask
 from feitian_sim.services.ecs.placement.needs import Need
@@ -83,5 +84,5 @@ def chosen(policy: HostPolicy, hosts: HostTable, need: Need, allowed: Mask, unif
     if host != -1 and not (0 <= host < len(allowed) and allowed[host]):
         code = find_code(vars(type(policy)).get("choose"))
         where = f"{code.co_filename}:{code.co_firstlineno}: " if code is not None else ""
-        raise ScenarioError(f"{where}{type(policy).__name__} chose host {host}, which is not among the allowed ones")
+        raise PluginError(f"{where}{type(policy).__name__} chose host {host}, which is not among the allowed ones")
     return int(host)
