@@ -5,9 +5,11 @@ Fixed labels and terms are in ``terms.yaml``. The other labels are derived from 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cache
+from itertools import chain
 from pathlib import Path
 
 from ruamel.yaml import YAML
@@ -18,6 +20,7 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.reference.explain import Explanation, explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
+_SEPARATOR = re.compile(r"[:,] | (during) (?:the )?| (since the first fault or operation)", re.IGNORECASE)
 _UTILISATION = "a row of a table of utilisation"
 #: What the utilisation of a resource is, by its kind of meter.
 _METERS = {
@@ -56,10 +59,11 @@ def explain_label(text: str) -> tuple[Explanation, ...]:
     """Return every meaning of a label, a term or a synonym; none if it is unknown. Case and a plural s are ignored."""
     if found := _index_labels().get(_normalize(text)):
         return tuple(found)
-    # As in "p99 during repair".
-    quantity, during, activity = text.casefold().partition(" during ")
-    if during and (found := _index_labels().get(_normalize(quantity))):
-        return (*found, *explain_label(during), *explain_label(activity.removeprefix("the ")))
+    # A composed label, such as "p99 during repair" or "Pangu: repair, total time", has the meanings of its parts.
+    parts = [part for part in _SEPARATOR.split(text) if part]
+    meanings = [_index_labels().get(_normalize(part), []) for part in parts]
+    if len(parts) > 1 and meanings[0]:
+        return tuple(dict.fromkeys(chain.from_iterable(meanings)))
     return ()
 
 

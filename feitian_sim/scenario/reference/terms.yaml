@@ -182,7 +182,7 @@ Labels of the screens:
     meaning: >-
       A part of a run in which the same faults, operations and recovery work are active. Each phase has its own rate and
       latency.
-    synonyms: [segment]
+    synonyms: [Phases of, segment]
   no active fault:
     meaning: A phase in which no fault or operation is in effect.
   affected:
@@ -191,6 +191,8 @@ Labels of the screens:
     meaning: >-
       Restricts a value to the time of a repair, a drain, rebalancing or a rollout, since a value for the whole run
       hides their effect.
+  since the first fault or operation:
+    meaning: Restricts a value to the time from the first fault or operation to the end of the run.
   start:
     meaning: The simulated time at which an event or a phase began, counted from the start of the run.
   duration:
