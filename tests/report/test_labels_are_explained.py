@@ -24,11 +24,13 @@ load:
   - {name: mine-a, kind: read, clients: 1, think: 200ms, read_size: 4KiB}
   - {name: mine-b, kind: fuxi-jobs, clients: 1, jobs: [{kind: dag, name: mine, tasks: {mine: {instances: 2, time: 5s}}}]}
 faults:
-  - {at: 10s, kind: rack-power-loss, target: r0}
+  - {at: 10s, kind: rack-power-loss, target: {rack: r0}}
 expect: [pangu.chunks_lost == 0]
 """
 #: What a label says about one study only: the scenario's names, a scope, and remarks in parentheses.
 PARTICULARS = re.compile(r"\bmine\S*|\bpangu\.\S+| in run 0| \(.*\)$|: (\d|passed|resources).*|, after the warm-up|^\d+$")
+#: Their rows are names of metrics, or topics that their own cells explain.
+TABLES_OF_NAMES = ("All metrics", "What was compared with real systems")
 
 
 def list_labels(report: Report) -> Iterator[str]:
@@ -36,6 +38,8 @@ def list_labels(report: Report) -> Iterator[str]:
         if not isinstance(table, Table):
             continue
         yield table.title
+        if table.title in TABLES_OF_NAMES:
+            continue
         yield from table.columns
         heading = table.title
         for row in table.rows:

@@ -206,6 +206,10 @@ Labels of the screens:
     meaning: "In the Timeline, where an event comes from: an injected fault, an operation, a workload or a system."
   event:
     meaning: "A row of the Timeline: a fault, an operation, or a state or decision of a system. It is derived from facts."
+  All metrics:
+    meaning: Every value that the run has measured, by its name. `feitian explain NAME` defines each.
+  What was compared with real systems:
+    meaning: For each kind of result of the run, how well the simulator agreed with measurements of real systems.
   Other decisions:
     meaning: What the systems decided during the run, apart from the events of the Timeline.
   Hardware:
