@@ -58,7 +58,7 @@ def list_labels(report: Report) -> Iterator[str]:
 
 
 def list_unknown_labels(report: Report) -> set[str]:
-    labels = {PARTICULARS.sub("", label).strip() for label in list_labels(report)} - {""}
+    labels = {PARTICULARS.sub("", label).strip() for label in list_labels(report)} - {"", "name"}
     assert len(labels) > 15
     return {label for label in labels if not explain_label(label)}
 

@@ -214,6 +214,29 @@ Labels of the screens:
     meaning: What the systems decided during the run, apart from the events of the Timeline.
   Hardware:
     meaning: The rows of the Summary for workloads that use the network and the machines directly.
+  Mean flow completion time:
+    meaning: The mean time that a bulk transfer took.
+    see: [hardware.flow_s]
+  p99 flow completion time:
+    meaning: The time within which 99 % of the bulk transfers ended.
+    see: [hardware.flow_s]
+  Flows aborted:
+    meaning: The number of bulk transfers that failed.
+    see: [hardware.flows_failed_count]
+  Traffic between zones:
+    meaning: The bytes that crossed a link between zones.
+    see: [hardware.cross_zone_bytes]
+  Cost of traffic between zones:
+    meaning: The price of the bytes that crossed a link between zones.
+    see: [hardware.cross_zone_usd]
+  Mean queueing time:
+    meaning: The mean time for which a request waited before its service began.
+    see: [workloads.request_wait_s]
+  Mean response time:
+    meaning: The mean time from the arrival of a request to the end of its service.
+    see: [workloads.request_response_s]
+  simulated:
+    meaning: How many runs were made, and how much simulated time each run covers.
   mean:
     meaning: The average over the runs, which differ only in their random draws.
   undecided:
