@@ -28,7 +28,9 @@ faults:
 expect: [pangu.chunks_lost == 0]
 """
 #: What a label says about one study only: the scenario's names, a scope, and remarks in parentheses.
-PARTICULARS = re.compile(r"\bmine\S*|\bpangu\.\S+| in run 0| \(.*\)$|: (\d|passed|resources).*|, after the warm-up|^\d+$")
+PARTICULARS = re.compile(
+    r"\bmine\S*|\bpangu\.\S+| in run 0| \(.*\)$|: (\d|passed|resources).*|, after the warm-up|\b\d+( jobs| unfinished|$)"
+)
 #: Their rows are names of metrics, or topics that their own cells explain.
 TABLES_OF_NAMES = ("All metrics", "What was compared with real systems")
 
@@ -58,7 +60,7 @@ def list_labels(report: Report) -> Iterator[str]:
 
 
 def list_unknown_labels(report: Report) -> set[str]:
-    labels = {PARTICULARS.sub("", label).strip() for label in list_labels(report)} - {"", "name"}
+    labels = {PARTICULARS.sub("", label).strip(" ,") for label in list_labels(report)} - {"", "name"}
     assert len(labels) > 15
     return {label for label in labels if not explain_label(label)}
 
