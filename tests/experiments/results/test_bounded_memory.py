@@ -36,7 +36,7 @@ SCENARIO = {
 KILLED_AT = """
 import os, signal, feitian_sim
 from feitian_sim.experiments.runs import progress, single_run
-from feitian_sim.kernel import tables
+from feitian_sim.kernel.measures import tables
 {setting}
 def notify(self, place, now_s):
     if now_s > 2:
