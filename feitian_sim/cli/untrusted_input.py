@@ -15,6 +15,8 @@ import click
 
 #: C0 and C1 control characters, except tab and line ends. A terminal executes them: OSC 52 writes to the clipboard.
 _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)")
+#: The styles of a report on a terminal: reset, bold, dim, red, green and yellow. None of them can hide or move text.
+_STYLE = re.compile(r"(\x1b\[(?:0|1|2|3[123])(?:;(?:1|2|3[123]))*m)")
 #: An error that passed through one of these modules came from a simulation, whose input had been validated.
 _SIMULATING = ("feitian_sim.experiments.runs.single_run", "feitian_sim.scenario.platform.wiring")
 
@@ -36,7 +38,7 @@ def discard_output(stream: TextIO) -> None:
 
 
 class PrintableStream(io.TextIOBase):
-    """A text stream that passes everything through :func:`printable`.
+    """A text stream that passes everything through :func:`printable`, except the styles of a report on a terminal.
 
     Once the reader has closed the pipe (``feitian run ... | head``), the output is discarded and the work continues.
     """
@@ -49,8 +51,11 @@ class PrintableStream(io.TextIOBase):
 
     def write(self, text: str) -> int:
         """Write the text, and return its length."""
+        # Splitting puts the styles at the odd positions.
+        parts = _STYLE.split(text) if self._stream.isatty() else [text]
+        parts[::2] = map(printable, parts[::2])
         try:
-            self._stream.write(printable(text))
+            self._stream.write("".join(parts))
         except BrokenPipeError:
             discard_output(self._stream)
         return len(text)

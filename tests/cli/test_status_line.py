@@ -11,6 +11,7 @@ import pytest
 
 from feitian_sim.cli import status_line
 from feitian_sim.cli.progress import showing_step, shown_progress
+from feitian_sim.cli.untrusted_input import PrintableStream
 from feitian_sim.experiments.runs.progress import Progress
 from feitian_sim.kernel.jit.compiled import report_compilation
 from tests.support.timing import HANG_TIMEOUT_S
@@ -88,3 +89,9 @@ def test_there_is_no_line_with_quiet_or_in_a_log(quiet: bool, is_terminal: bool,
     monkeypatch.setattr("feitian_sim.cli.progress.showing_status", lambda *_: pytest.fail("a line is shown"))
     with showing_step("working", quiet):
         pass
+
+
+def test_a_terminal_gets_the_styles_of_a_report_but_no_other_escape_sequence() -> None:
+    terminal = Terminal()
+    PrintableStream(terminal).write("\x1b[1;31mfailed\x1b[0m\x1b[8m\x1b]52;c;")
+    assert terminal.getvalue() == "\x1b[1;31mfailed\x1b[0m\\u001b[8m\\u001b]52;c;"
