@@ -29,7 +29,8 @@ expect: [pangu.chunks_lost == 0]
 """
 #: What a label says about one study only: the scenario's names, a scope, and remarks in parentheses.
 PARTICULARS = re.compile(
-    r"\bmine\S*|\bpangu\.\S+| in run 0| \(.*\)$|: (\d|passed|resources).*|, after the warm-up|\b\d+( jobs| unfinished|$)"
+    r"\bmine\S*|\bpangu\.\S+|replicas=\d| in run 0| \(.*\)$|"
+    r": (\d|passed|resources).*|, after the warm-up|\b\d+( jobs| unfinished|$)"
 )
 #: Their rows are names of metrics, or topics that their own cells explain.
 TABLES_OF_NAMES = ("All metrics", "What was compared with real systems")

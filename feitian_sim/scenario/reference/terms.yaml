@@ -245,6 +245,10 @@ Labels of the screens:
     meaning: A value that is not stated, because the run's sample cannot support it. A warning says what to change.
   within chance:
     meaning: A difference from the baseline that the random draws alone could explain. It is marked with ~.
+  Intervals and differences:
+    meaning: For each value of a comparison, its 95 % confidence interval and its difference from the baseline.
+  change:
+    meaning: The difference of a variant from the baseline, as a share of the baseline's value.
   All variants:
     meaning: The table with a column for each variant, where the screen states only the minimum and the maximum.
   Finished runs:
