@@ -105,8 +105,8 @@ class Results(_Plotted, reader.Results):
 
     @property
     def triggers(self) -> pd.DataFrame:
-        """The faults, operations, rollouts and crowds of the first run, with the numbers that ``segments`` uses."""
-        columns = ["number", "kind", "text", "start_s", "end_s"]
+        """The faults, operations, rollouts and crowds of the first run, with the names that ``segments`` uses."""
+        columns = ["name", "kind", "text", "start_s", "end_s"]
         return pd.DataFrame(map(asdict, self._findings.timeline.triggers), columns=columns)
 
     @property

@@ -72,7 +72,7 @@ LIMITATIONS = (
     Limitation(
         "grant-order",
         "fuxi.job_completion_s.max fuxi.job_wait_s.max",
-        "the slowest job is a matter of chance when jobs queue and machines fail: use more runs",
+        "the slowest job varies widely between runs when jobs queue and machines fail: use more runs",
         lambda run: (
             run.scenario.runs == 1
             and run.value("fuxi.job_wait_s.max") > BUSY * run.value("fuxi.job_completion_s.p50")

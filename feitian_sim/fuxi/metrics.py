@@ -116,7 +116,7 @@ def list_warnings(tables: Tables) -> Iterator[Diagnostic]:
         if reason in (TOO_LARGE, TOO_WIDE):
             yield create_warning(
                 "trace-rows-dropped",
-                f"load {load}: {rows:,} row(s) of the trace are left out, because their job {reason}",
+                f"workload {load}: {rows:,} row(s) of the trace are left out, because their job {reason}",
                 subject=load,
             )
     for what in tables.column("fuxi.left_out", "what").tolist():

@@ -18,7 +18,7 @@ def list_periods(tables: Tables) -> Iterator[Period]:
     yield from join_periods("fuxi", "no master", Effect.LEADERLESS, failovers)
     lost_s = tables.column(MachineLost.kind, "time_s")
     yield from join_periods("fuxi", "machine declared lost", Effect.DETECTION, zip(lost_s, lost_s, strict=True))
-    yield from join_periods("fuxi", "reruns", Effect.RECOVERY, _list_reruns(tables))
+    yield from join_periods("fuxi", "task reruns", Effect.RECOVERY, _list_reruns(tables))
 
 
 def _list_reruns(tables: Tables) -> Iterator[Interval]:

@@ -166,7 +166,7 @@ LIMITATIONS = (
     Limitation(
         "piecewise-repair",
         f"{_REPAIR} pangu.repair_read_bytes pangu.repair_amplification_ratio",
-        "real repair may be cheaper: here a stripe that lacks several pieces is read once for each",
+        "real repair may be cheaper: here a stripe that lacks several shards is read once for each",
         _rebuilds_several_pieces,
         factor=1.5,
     ),

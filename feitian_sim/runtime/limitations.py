@@ -135,7 +135,7 @@ GENERAL = (
     Limitation(
         "client-zone",
         "*_latency_s.* *.latency_s.*",
-        "latency is measured from some zones only, because a load has fewer clients than there are zones: choose "
+        "latency is measured from some zones only, because a workload has fewer clients than zones: choose "
         "their zone with clients_on",
         _has_zones_without_clients,
         factor=lambda run, latency_s: weigh_delay(run.zone_round_trip_s, latency_s),

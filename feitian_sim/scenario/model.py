@@ -163,7 +163,7 @@ class Scenario(StrictModel):
     )
     show: tuple[str, ...] = Field(
         default=(),
-        description="Metrics that the summary, the report and comparisons show. Default: each subsystem's headlines.",
+        description="Metrics that runs, sweeps and comparisons show in addition to each system's summary rows.",
         examples=[["pangu.time_at_risk_s", "pangu.read_latency_s.p99"]],
     )
     expected_failures: tuple[ExpectedFailure, ...] = Field(

@@ -238,7 +238,7 @@ def judge_by_alarms(tables: Tables) -> list[JudgedFault]:
 def list_periods(tables: Tables) -> list[Period]:
     """Return the periods in which some alarm fired."""
     firing = [(alarm.fired_s, alarm.resolved_s) for alarm in alarms_of(tables)]
-    return join_periods("shennong", "alarms", Effect.DETECTION, firing)
+    return join_periods("shennong", "alarms firing", Effect.DETECTION, firing)
 
 
 def first_suspects_of(tables: Tables) -> list[AlarmSeen]:

@@ -33,20 +33,17 @@ def test_the_json_answer_is_one_document(queue: Path, capsys: pytest.CaptureFixt
     assert Path(document["directory"], "manifest.json").is_file()
 
 
-def test_the_answer_fits_on_a_screen_and_ends_with_what_to_type_next(
-    queue: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_the_screen_ends_with_what_to_type_next(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(queue, "--runs", "2") == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 35
     assert any(line.startswith("Results") for line in lines[-5:])
     assert lines[-1].startswith("Explore   feitian explore")
-    assert any(line.startswith("Load in run 0") for line in lines)
+    assert any(line.startswith("Workloads in run 0") for line in lines)
 
 
 def test_a_failed_expectation_is_exit_code_1(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(queue, "--set", "expect=[hardware.machine_crashes_count > 0]") == ExitCode.FAILED
-    assert "FAILED" in capsys.readouterr().out
+    assert "failed hardware.machine_crashes_count > 0" in " ".join(capsys.readouterr().out.split())
 
 
 def test_what_had_not_ended_may_leave_an_expectation_open(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -54,9 +51,9 @@ def test_what_had_not_ended_may_leave_an_expectation_open(queue: Path, capsys: p
     never_served = "load[0].service={kind: constant, value: 1h}"
     assert _run(queue, "--set", expected, "--set", never_served) == ExitCode.FAILED
     text = " ".join(capsys.readouterr().out.split())
-    assert "1 of 2 expectations does not hold, and 1 cannot be decided." in text
-    assert "UNKNOWN: workloads.request_response_s.max < 1m" in text
-    assert "FAILED: workloads.request_response_s.max < 1s" in text
+    assert "0 of 2 passed" in text
+    assert "undecided workloads.request_response_s.max < 1m" in text
+    assert "failed workloads.request_response_s.max < 1s" in text
 
 
 @pytest.mark.parametrize(

@@ -1,11 +1,10 @@
-"""The summary of `feitian run` answers the scenario's question, in order, on one screen."""
+"""The summary of `feitian run` answers the scenario's question, in a fixed order."""
 
 from __future__ import annotations
 
 import json
 import re
 from pathlib import Path
-from typing import Any
 
 import numpy as np
 import pytest
@@ -13,11 +12,8 @@ import pytest
 from feitian_sim.api import execution
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.answer import default_headlines
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.kernel.measures.metric import Metric, Tables
-from feitian_sim.report.build import build_report
-from feitian_sim.report.formats.terminal import format_footer, format_screen
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import measure_whole_run
@@ -63,10 +59,10 @@ def test_the_sections_come_in_order_and_before_the_figures(
     assert _run(incident) == ExitCode.DONE
     parts = (
         "What do",
-        "PASS",
-        "At 10 s, machine r3/m0 crashes and is down",
-        "Pangu: replicas missing",
-        "in force",
+        "Summary",
+        "Expectations: 1 of 1 passed",
+        "machine r3/m0 crashes",
+        "Workloads",
         "Note",
     )
     assert sorted(parts, key=before_drawing[0].index) == list(parts)
@@ -86,15 +82,15 @@ def test_a_load_has_its_rate_before_and_during_the_incident(incident: Path, caps
 
 
 @pytest.mark.slow
-def test_show_replaces_the_headlines_and_all_prints_everything(
-    incident: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_show_adds_to_the_summary_and_all_prints_everything(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
     _run(incident, "--no-figures", "--set", "show=[pangu.servers_dead_count, pangu.read_latency_s]")
     lines = capsys.readouterr().out.splitlines()
     # The timeline still shows the repair time.
     assert any(line.startswith("Note") and "longer to repair" in line for line in lines)
-    names = [match[1] for line in lines if (match := re.search(r"\S   ([\w]+\.[a-z_.0-9]+)$", line)) and line[0] != " "]
-    assert names == ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
+    summary = Results(incident.parent / "out").document["answer"]["summary"]
+    assert summary[0]["name"] == "pangu.chunks_lost"
+    assert [entry["name"] for entry in summary[-2:]] == ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
+    assert all(any(entry["label"] in line for line in lines) for entry in summary)
     _run(incident, "--no-figures", "--all")
     everything = capsys.readouterr().out
     assert "hardware.disk_read_bytes" in everything
@@ -122,18 +118,6 @@ def test_a_failed_expectation_suggests_why(incident: Path, capsys: pytest.Captur
     assert capsys.readouterr().out.splitlines()[-1].startswith("Explain   feitian why")
 
 
-def test_a_large_answer_fits_on_the_screen(incident: Path) -> None:
-    folder = run(incident, output=incident.parent / "out").directory
-    summary = json.loads((folder / "summary.json").read_bytes())
-    summary["answer"]["timeline"]["triggers"] *= 10
-    summary["answer"]["loads"] *= 20
-    (folder / "summary.json").write_text(json.dumps(summary))
-    report = build_report(folder)
-    lines = [*format_screen(report).splitlines(), *format_footer(report, "results", None).splitlines()]
-    assert len(lines) <= 35
-    assert [line for line in lines if len(line) > 100] == []
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(("rack", "has_election"), [("r3", True), ("r0", False)])
 def test_the_tour_stalls_until_detection_with_or_without_an_election(
@@ -142,13 +126,12 @@ def test_the_tour_stalls_until_detection_with_or_without_an_election(
     options = ["-q", "--no-figures", "-o", str(tmp_path), "--set", f"nuwa.first_leader.rack={rack}"]
     assert invoke(["run", str(REPOSITORY / "scenarios/tour.yaml"), *options]) == ExitCode.DONE
     screen = capsys.readouterr().out
-    assert len(screen.splitlines()) <= 35
     assert "--all" not in screen
-    assert ("Nuwa: no leader" in screen) == has_election
+    assert bool(re.search("Nuwa +no leader", screen)) == has_election
     segments = Results(tmp_path).segments
     lengths_s = segments.end_s - segments.start_s
     answers = (segments.answers_per_s * lengths_s).tolist()
-    repair = segments.in_force.tolist().index("#1, repair")
+    repair = segments.in_force.tolist().index("r3 power loss, repair")
     before, repairing, after = segments.answers_per_s[[0, repair, len(segments) - 1]]
     assert sum(answers[1:repair]) / sum(lengths_s[1:repair]) < repairing < min(before, after)
 
@@ -161,18 +144,6 @@ def test_a_closed_pipe_does_not_cost_the_results(incident: Path) -> None:
     with pytest.raises(BrokenPipeError):
         run(incident, output=incident.parent / "out", on_result=closed)
     assert len(list(incident.parent.glob("out/incident-*/manifest.json"))) == 1
-
-
-def test_headlines_leave_out_idle_subsystems_and_keep_zero_losses_after_an_incident() -> None:
-    def metric(name: str, **options: Any) -> Metric:
-        return Metric(
-            name, "", "", lambda tables: None, **{"label": name, "category": "total", "headline": True} | options
-        )
-
-    metrics = [metric("low.lost", category="loss"), metric("low.work"), metric("idle.work"), metric("high.work")]
-    values = {"low.lost": 0.0, "low.work": 3.0, "idle.work": 0.0, "high.work": 1.0}
-    assert default_headlines(metrics, values, after_incident=False) == ["high.work", "low.work"]
-    assert default_headlines(metrics, values, after_incident=True) == ["high.work", "low.lost", "low.work"]
 
 
 def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -> None:
@@ -209,8 +180,8 @@ expect: [workloads.request_response_s.max < 1m]
     )
     assert _run(path, "--no-figures") == ExitCode.FAILED
     shown = capsys.readouterr().out
-    assert shown.startswith("FAILED  The expectation cannot be decided.")
-    assert 'Load "requests" is not keeping up: 20' in shown
+    assert re.search("Expectations: 0 of 1 passed\n.* undecided ", shown)
+    assert re.search("Warning .* not keeping up with workload requests: 20 ", shown)
 
 
 def test_a_share_above_one_is_rejected(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -235,8 +206,8 @@ def _zone_loss(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str, f
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_misplaced_chunks_are_in_the_timeline(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str) -> None:
     out = _zone_loss(tmp_path, capsys, model, "kind: zone-loss, target: {zone: z1}")
-    assert re.search(r"Pangu: replicas misplaced [\d.]+ s 1 > \d+ s", out)
-    assert "redundancy was back" not in out
+    assert re.search(r"> \d+ s Pangu replicas misplaced", out)
+    assert "Warning at the end, the placement rule is still broken" in out
     assert "% full at the end" in out
 
 
@@ -246,5 +217,5 @@ def test_a_lost_majority_leaves_no_leader_and_no_master(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], kind: str
 ) -> None:
     out = _zone_loss(tmp_path, capsys, "explicit", f"kind: {kind}, target: {{zone: z0}}")
-    assert re.search(r"Nuwa: no leader 10 s 1 (> 290|12\d) s", out)
-    assert re.search(r"Pangu: no master 10 s 1 (> 290|1[23]\d) s", out)
+    assert re.search(r"10 s (> 290|12\d) s Nuwa no leader", out)
+    assert re.search(r"10 s (> 290|1[23]\d) s Pangu no master", out)

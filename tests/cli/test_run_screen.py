@@ -1,4 +1,4 @@
-"""The screen of a run: its first line, triggers, periods and segments; and segments.csv."""
+"""The screen of a run: its header, Summary, Timeline, Workloads and warnings; and segments.csv."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.experiments.results.rollout_history import RolloutHistory
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger, divide
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.formats.terminal import format_screen
-from feitian_sim.report.model import Priority, Report, Text
-from feitian_sim.report.sections.outcomes import state_alarms, state_rollouts
-from feitian_sim.report.sections.timeline import describe_timeline
-from feitian_sim.report.sections.workloads import describe_loads
+from feitian_sim.report.model import Priority, Report
+from feitian_sim.report.sections.timeline import tabulate_timeline
+from feitian_sim.report.sections.workloads import describe_workloads, format_count, tabulate_phases
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
 from tests.support.load_requests import requests_at
+from tests.support.report.omissions import list_omissions
 from tests.support.studies import run
+from tests.tools.accuracy.summary import parse_quantity
 
 QUEUE = """
 duration: 20s
@@ -50,11 +50,11 @@ def _read_lines(results: Results) -> list[str]:
 
 def _build_two_failovers() -> Answer:
     """Ten requests a second take 1 ms. In each outage of 7 s, one waits until its end, and no other is sent."""
-    crash = Trigger(number=1, effect=Effect.FAULT, kind="crash", text="machine a crashes", start_s=20.0, end_s=40.0)
-    triggers = crash, replace(crash, number=2, start_s=60.0, end_s=None)
+    crash = Trigger(name="a crash", effect=Effect.FAULT, kind="crash", text="machine a crashes", start_s=20.0, end_s=40.0)
+    triggers = crash, replace(crash, start_s=60.0, end_s=None)
     periods = (
         Period(system="fuxi", state="machine declared lost", effect=Effect.DETECTION, start_s=30.0, end_s=30.0),
-        Period(system="pangu", state="replicas missing", effect=Effect.AT_RISK, start_s=60.0, end_s=None),
+        Period(system="pangu", state="chunks degraded", effect=Effect.AT_RISK, start_s=60.0, end_s=None),
         Period(system="rds", state="no primary", effect=Effect.OUTAGE, start_s=20.0, end_s=27.0),
         Period(system="rds", state="no primary", effect=Effect.OUTAGE, start_s=60.0, end_s=67.0),
     )
@@ -73,40 +73,79 @@ def _build_two_failovers() -> Answer:
 def test_two_failovers_are_two_rows_without_answers() -> None:
     answer = _build_two_failovers()
     assert Answer.from_document(answer.document()) == answer
-    screen = format_screen(Report(title="", sections=[*describe_timeline(answer), *describe_loads(answer)]))
-    assert [" ".join(line.split()) for line in screen.splitlines()] == [
-        "#1 At 20 s, machine a crashes.",
-        "#2 At 60 s, machine a crashes.",
-        "first at times in all longest",
-        "RDS: no primary 20 s 2 14 s 7 s",
-        "Fuxi: machine declared lost 30 s 1",
-        "Pangu: replicas missing 60 s 1 > 40 s > 40 s",
-        "",
-        "from for in force requests answers/s failed median p99 slowest",
-        "0 s 20 s 200 10 0 1 ms 1 ms 1 ms",
-        "20 s 7 s #1, no primary 1 0 0 - - 7,000 ms",
-        "27 s 13 s #1 130 10.1 0 1 ms 1 ms 1 ms",
-        "40 s 20 s 200 10 0 1 ms 1 ms 1 ms",
-        "60 s 7 s #2, no primary 1 0 0 - - 7,000 ms",
-        "67 s 33 s #2 330 10 1 (0.303 %) 1 ms 1 ms > 1 ms",
-        "A time with > includes requests that failed or were never answered.",
+    sections = [tabulate_timeline(answer), tabulate_phases(answer, answer.loads[0])]
+    lines = [
+        " ".join(line.split()) for line in format_screen(Report(title="", sections=sections), width=120).splitlines()
+    ]
+    assert [line for line in lines if line[:1].isdigit()] == [
+        "20 s 20 s Fault machine a crashes",
+        "20 s 7 s RDS no primary",
+        "30 s Fuxi machine declared lost",
+        "60 s > 40 s Fault machine a crashes",
+        "60 s > 40 s Pangu chunks degraded",
+        "60 s 7 s RDS no primary",
+        "0 s 20 s 200 0 10 1 ms 1 ms 1 ms no active fault",
+        "20 s 7 s 1 0 0 7 s 7 s 7 s a crash; affected: RDS",
+        "27 s 13 s 130 0 10.1 1 ms 1 ms 1 ms a crash",
+        "40 s 20 s 200 0 10 1 ms 1 ms 1 ms no active fault",
+        "60 s 7 s 1 0 0 7 s 7 s 7 s a crash; affected: RDS",
+        "67 s 33 s 330 1 (0.303 %) 10 1 ms 1 ms > 1 ms a crash",
     ]
 
 
-def test_the_screen_divides_the_first_load_and_the_page_all() -> None:
+@pytest.mark.parametrize(("count", "priority"), [(2, Priority.SHOWN), (3, Priority.DETAIL)])
+def test_every_workload_has_a_row_and_at_most_two_show_their_phases(count: int, priority: Priority) -> None:
     answer = _build_two_failovers()
-    (web,) = answer.loads
-    job = replace(web, name="etl", total=web.segments[1], noun="job")
-    first, totals, text, second = describe_loads(replace(answer, loads=(job, web, replace(web, name="api"))), " in run 0")
-    assert (first.title, first.priority) == ('Load "web" in run 0:', Priority.SHOWN)
-    assert (second.title, second.priority) == ('Load "api" in run 0:', Priority.DETAIL)
-    assert [row.cells[0] for row in totals.rows] == ["api"]
-    assert text.sentences == ['The job of load "etl" took 7 s in run 0.']
+    names = ["web", "api", "admin"][:count]
+    answer = replace(answer, loads=tuple(replace(answer.loads[0], name=name) for name in names))
+    assert [row.cells[0] for row in describe_workloads(answer).rows] == names
+    assert {tabulate_phases(answer, load).priority for load in answer.loads} == {priority}
+
+
+def test_counts_from_a_sample_are_rounded_and_marked() -> None:
+    assert [format_count(count, is_estimate=True) for count in (0, 0.4, 7, 123_456)] == ["0", "~1", "~7", "~123,000"]
+    answer = _build_two_failovers()
+    assert describe_workloads(answer).rows[0].cells[1] == "862"
+    assert describe_workloads(replace(answer, sampled_loads=("web",))).rows[0].cells[1] == "~862"
+
+
+@pytest.mark.slow
+def test_an_attack_says_how_many_requests_were_denied(tmp_path: Path) -> None:
+    results = _run(
+        tmp_path,
+        "duration: 20s\ncluster: {racks: 4, machines_per_rack: 2}\npangu: {}\nzhongkui: {}\n"
+        "load: [{kind: attack, arrival: {kind: poisson, rate: 10/s}}]",
+    )
+    count = round(results.metrics["zhongkui.attempts_count"])
+    answer = " ".join(feitian_sim.load(results.directory).answer.split())
+    assert count > 10
+    assert f"Attack requests {count} Successful attacks 0 Requests denied {count}" in answer
+
+
+@pytest.mark.slow
+def test_a_failure_of_all_layers_shows_each_layer_and_each_workload(tmp_path: Path) -> None:
+    results = _run(
+        tmp_path,
+        """
+duration: 50s
+cluster: {racks: 5, machines_per_rack: 3}
+pangu: {dataset: {bytes: 1GB, file_size: 64MiB}, heartbeat: {timeout: 20s}}
+fuxi: {}
+ots: {tables: [{name: usertable, records: 100, partitions: 8}]}
+oss: {}
+load:
+  - {kind: ycsb, name: rows, workload: a, arrival: {kind: poisson, rate: 3/s}}
+  - {kind: objects, name: blobs, arrival: {kind: poisson, rate: 1/s}}
+faults: [{kind: rack-power-loss, at: 15s, duration: 30s, target: {rack: r0}}]
+""",
+    )
+    assert {"nuwa", "pangu", "fuxi", "ots"} <= set(feitian_sim.load(results.directory).timeline.system)
+    assert list_omissions(results.directory) == []
 
 
 def test_a_rate_is_blank_if_few_requests_are_expected(tmp_path: Path) -> None:
     lines = _read_lines(_run(tmp_path, QUEUE + CRASH.replace("duration: 5s", "duration: 1s")))
-    assert "5.05 s 1 s #1 10 - 10 (100 %) - - -" in lines
+    assert "5.05 s 1 s 10 10 (100 %) - - - - r0/m0 crash" in lines
 
 
 def test_hundreds_of_faults_are_counted(tmp_path: Path) -> None:
@@ -115,7 +154,7 @@ def test_hundreds_of_faults_are_counted(tmp_path: Path) -> None:
     count = len(results.facts("faults.started"))
     lines = _read_lines(results)
     assert count > 200
-    assert any(line.startswith(f"machine-crash: {count} times, first at") for line in lines)
+    assert any(line.endswith(f"Fault machine-crash, {count} times, longest 10 ms") for line in lines)
     assert sum(line.startswith("web ") for line in lines) == 1
     assert len(results.segments) >= 2 * count - 1
     assert len(json.dumps(results.document["answer"])) < 5000
@@ -135,11 +174,12 @@ faults: [{kind: disk-fail, at: 1m, target: {disk: r5/m1/d1}}, {kind: disk-fail, 
 """,
     )
     lines = _read_lines(results)
-    assert lines[0].startswith("No data was lost, and replicas were missing for")
-    (row,) = [line.split() for line in lines if line.startswith("Pangu: repair ")]
-    assert row[2:5] == ["60", "s", "2"]
-    assert float(row[5]) == pytest.approx(results.metrics["pangu.time_at_risk_s"], rel=0.05)
-    assert float(row[7]) < 6
+    assert "Pangu (storage) Chunks lost 0" in lines
+    rows = [row for row in build_report(results.directory).sections[2].rows if row.cells[3] == "repair"]
+    durations_s = [parse_quantity(row.cells[1]) for row in rows]
+    assert [parse_quantity(row.cells[0]) for row in rows] == pytest.approx([60, 3600])
+    assert sum(durations_s) == pytest.approx(results.metrics["pangu.time_at_risk_s"], rel=0.05)
+    assert max(durations_s) < 6
 
 
 @pytest.mark.slow
@@ -154,13 +194,13 @@ load: [{kind: nuwa, name: clients, ratios: {put: 1}, clients: 30}]
 faults: [{kind: machine-crash, at: 8s, target: {leader: nuwa.server}}]
 """,
     ).segments
-    assert segments.in_force.tolist()[:2] == ["", "#1, no leader"]
+    assert segments.in_force.tolist()[:2] == ["no active fault", "r0/m0 crash; affected: Nuwa"]
     assert segments.p99_s[0] < 0.2
     assert segments.p99_s[1] > 2
 
 
 @pytest.mark.slow
-def test_a_drain_opens_with_its_result(tmp_path: Path) -> None:
+def test_a_drain_has_its_time_and_its_operations(tmp_path: Path) -> None:
     results = _run(
         tmp_path,
         """
@@ -173,44 +213,12 @@ operations:
 """,
     )
     lines = _read_lines(results)
-    assert [line for line in lines if "The drain took" in line] == lines[:1]
-    assert "r4/m0" in lines[2]
-    assert "r1/m0" in lines[3]
-    assert results.segments.empty
-
-
-def test_a_rollout_opens_with_its_outcome() -> None:
-    bad = RolloutHistory(versions={"pangu": "1.1"}, started_s=60, ended_s=180, outcome="rolled-back", reason="errors")
-    running = RolloutHistory(versions={"pangu": "1.2"}, started_s=200, ended_s=None, outcome="in progress")
-    assert state_rollouts([bad, running], "") == [
-        "The rollout of pangu 1.1 was rolled back after 120 s, because of errors.",
-        "The rollout of pangu 1.2 was in progress at the end of the run.",
+    assert any("Drain time" in line for line in lines)
+    assert [line.partition("Operation ")[2] for line in lines if "Operation " in line] == [
+        "machine r4/m0 is added",
+        "drain of machine r1/m0",
     ]
-    assert state_rollouts([bad, bad, running], "") == ["Of 3 rollouts, 2 were rolled back and 1 was in progress."]
-
-
-@pytest.mark.parametrize(
-    ("values", "sentence"),
-    [
-        ({}, ""),
-        ({"alarms_count": 0}, "No alarm fired."),
-        ({"alarms_count": 3, "false_alarms_per_machine_day": 1.5}, "3 alarms fired, with 1.5 false per machine-day."),
-        (
-            {"alarms_count": 1, "recall_ratio": 0.5, "detect_s.mean": 30, "false_alarms_per_machine_day": 0},
-            "Alarms noticed 50 % of the faults after 30 s on average, and none was false.",
-        ),
-    ],
-)
-def test_alarm_rules_open_with_what_they_noticed(values: dict[str, float], sentence: str) -> None:
-    assert "".join(state_alarms({f"shennong.{name}": value for name, value in values.items()})) == sentence
-
-
-def test_a_full_screen_keeps_every_segment() -> None:
-    answer = _build_two_failovers()
-    opening = Text(sentences=["A long answer."] * 20, is_summary=True)
-    screen = format_screen(Report(title="", sections=[opening, *describe_timeline(answer), *describe_loads(answer)]))
-    assert "More results with --all." in screen
-    assert "0.303 %" in screen
+    assert results.segments.empty
 
 
 def test_long_writes_are_not_reported_as_hung(tmp_path: Path) -> None:
@@ -222,9 +230,7 @@ def test_long_writes_are_not_reported_as_hung(tmp_path: Path) -> None:
     )
     speed = results.metrics["pangu.write_bytes_per_s"] / 1e6
     assert 500 < speed < 600
-    assert (
-        _read_lines(results)[0] == f'Load "write" moved {speed:.0f} MB/s, with 4 requests still in progress at the end.'
-    )
+    assert f"write moved {speed:.0f} MB/s, with 4 requests still in progress" in " ".join(_read_lines(results))
     assert results.warnings == []
 
 
@@ -244,12 +250,12 @@ def test_segments_csv_has_every_run_and_is_verified(tmp_path: Path) -> None:
     results = _run(tmp_path, f"runs: 2{QUEUE}{CRASH}")
     segments = results.segments
     assert segments.run.tolist() == [0, 0, 0, 1, 1, 1]
-    assert segments.in_force.tolist() == ["", "#1", ""] * 2
+    assert segments.in_force.tolist() == ["no active fault", "r0/m0 crash", "no active fault"] * 2
     assert segments.failed.tolist() == [0, 50, 0] * 2
-    assert 'Load "web" in run 0:' in _read_lines(results)
+    assert "Phases of web in run 0" in _read_lines(results)
     assert verify(results.directory).ok
     path = results.directory / "segments.csv"
-    path.write_text(path.read_text(encoding="utf-8").replace("#1", "#2"), encoding="utf-8")
+    path.write_text(path.read_text(encoding="utf-8").replace("crash", "loss"), encoding="utf-8")
     assert verify(results.directory).changed_files == ("segments.csv",)
 
 

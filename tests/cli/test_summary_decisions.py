@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
 from feitian_sim.kernel.measures.phrases import format_list
-from feitian_sim.report.sections.timeline import describe_other_decisions, describe_timeline
+from feitian_sim.report.sections.timeline import tabulate_other_decisions, tabulate_timeline
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.report.incidents import tables
 
@@ -31,8 +31,8 @@ def test_the_sentences_of_a_subsystem_are_limited():
 
 def test_only_actions_are_rows_of_the_timeline():
     answer = Answer(decisions=(Decision("odps", "q: map join"), Decision("ace", "scales shop", 30.0, 30.0)))
-    assert [row.cells for row in describe_timeline(answer)[-1].rows] == [["30 s", "ACE (web hosting)", "scales shop"]]
-    assert [row.cells for row in describe_other_decisions(answer, "").rows] == [("ODPS (SQL analytics)", "q: map join")]
+    assert [row.cells for row in tabulate_timeline(answer).rows] == [("30 s", "", "ACE", "scales shop")]
+    assert [row.cells for row in tabulate_other_decisions(answer, "").rows] == [("ODPS (SQL analytics)", "q: map join")]
 
 
 def test_every_subsystem_explains_its_name():

@@ -42,7 +42,7 @@ def test_a_violation_is_stored_and_explained(
     path = tmp_path / "broken.yaml"
     path.write_text(SCENARIO)
     assert invoke(["run", str(path), "-o", str(tmp_path / "cli")]) == ExitCode.FAILED
-    assert capsys.readouterr().out.startswith("Does it hold?\n\nFAILED  An invariant was violated: two owners")
+    assert "Expectations\nFAILED  An invariant was violated: two owners" in capsys.readouterr().out
     (report,) = tmp_path.glob("cli/*/report.html")
     assert "An invariant was violated: two owners" in report.read_text(encoding="utf-8")
     assert invoke(["why", str(report.parent)]) == ExitCode.DONE

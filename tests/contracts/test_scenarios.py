@@ -1,4 +1,4 @@
-"""Every shipped scenario lints clean, and its short variant gives the recorded digest and sound metrics."""
+"""Every shipped scenario lints clean, and its short variant has the recorded digest, sound metrics and a full screen."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from feitian_sim.scenario.inputs import data_file_names
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.source.in_memory import InMemory
 from tests.support.outside_data import skip_without
+from tests.support.report.omissions import list_omissions
 from tests.support.scenario.schema_validator import list_schema_errors, read_schema
 from tests.tools.digests import FAST, from_resolved, path_of, recorded, shipped
 from tests.tools.metric_properties import Checked, check
@@ -100,6 +101,8 @@ def test_the_short_variant_gives_the_recorded_digest_and_valid_metrics(name: str
     assert [str(violation) for violation in checked.violations] == []
     assert checked.digest == recorded()[name], "if the change is intended, run `make digests` and say why in the commit"
     assert checked.unreached == []
+    (manifest,) = tmp_path.glob("*/manifest.json")
+    assert list_omissions(manifest.parent) == [], "the screen must show these"
 
 
 @pytest.mark.release

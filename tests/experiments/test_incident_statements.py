@@ -4,14 +4,13 @@ import numpy as np
 import pytest
 
 from feitian_sim.cli.output import print_table
-from feitian_sim.experiments.answer.answer import Answer, default_headlines
+from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
-from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
 from feitian_sim.report.sections import workloads as run_loads
-from feitian_sim.report.sections.workloads import describe_loads, format_totals
+from feitian_sim.report.sections.workloads import describe_workloads, format_total
 from feitian_sim.runtime.segment_stats import WindowStats
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
@@ -64,7 +63,8 @@ def test_a_sampled_run_shows_its_stall_and_its_sampling_error():
 def test_a_failed_statement_is_an_error_and_loading_tables_is_no_traffic():
     loaded = load(CASES / "failed-statement-shows-no-error.yaml", ("duration=30s",))
     result = build(loaded).run()
-    assert format_totals(collect_answer(loaded, result).loads).errors[0] == "1 (33.3 %)"
+    answer = collect_answer(loaded, result)
+    assert format_total(answer, answer.loads[0]).failed == "1 (33.3 %)"
     assert result.metrics["hardware.uplink_bytes"] < 1e7
 
 
@@ -94,21 +94,17 @@ def test_a_request_that_has_just_started_does_not_lower_the_error_rate():
     assert measure_whole_run(requests).error_ratio == 0.5
 
 
-def test_a_single_job_has_only_a_duration():
+def test_a_single_job_has_a_row():
     job = LoadResult("etl", measure_whole_run(requests_at([0.0], [5.0], [False], 10.0)), noun="job")
-    (section,) = describe_loads(Answer(loads=(job,)))
-    assert section.sentences == ['The job of load "etl" took 5 s.']
+    table = describe_workloads(Answer(loads=(job,)))
+    assert [row.cells for row in table.rows] == [["etl", "1", "0", "0.1", "5 s", "5 s", "5 s"]]
+    assert "a request is a whole job" in table.legend
 
 
 def test_no_table_cuts_a_value(capsys):
     cell = "a long detail " * 20 + "17.3 min"
     print_table(["detail"], [[cell]])
     assert cell in capsys.readouterr().out
-
-
-def test_the_headline_of_a_block_load_is_its_latency():
-    values = {"pangu.block_write_latency_s.p99": 0.01, "pangu.fill_ratio": 1e-7}
-    assert default_headlines(PANGU.metrics, values, after_incident=False) == ["pangu.block_write_latency_s.p99"]
 
 
 def test_a_mean_over_runs_is_not_called_a_maximum():
@@ -129,13 +125,8 @@ def test_an_interval_stays_in_the_range_of_its_metric(name, values, expected):
     assert estimate.interval == interval_of(name, values) == pytest.approx(expected, rel=1e-3)
 
 
-@pytest.mark.parametrize(
-    ("overdue", "ending"),
-    [
-        (0, "9 requests. None failed, and the slowest took 1 s."),
-        (2, "None failed, and 3 had not ended when the run did."),
-    ],
-)
-def test_the_summary_of_a_load_has_its_hung_requests(overdue, ending):
+@pytest.mark.parametrize(("overdue", "cell"), [(0, None), (2, "2")])
+def test_the_row_of_a_workload_has_its_hung_requests(overdue, cell):
     stats = WindowStats(rate_per_s=1.0, succeeded=9, errors=0, open=3, p50_s=1.0, p99_s=1.0, max_s=1.0, overdue=overdue)
-    assert run_loads.summarize_load(LoadResult("web", stats)).endswith(ending)
+    table = describe_workloads(Answer(loads=(LoadResult("web", stats),)))
+    assert dict(zip(table.columns, table.rows[0].cells, strict=True)).get("unanswered") == cell

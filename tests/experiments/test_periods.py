@@ -77,8 +77,8 @@ def test_alarms_join_only_where_they_overlap():
     }
     periods = build_timeline(create_tables(facts)).periods
     assert [(period.state, period.start_s, period.end_s) for period in periods] == [
-        ("alarms", 12, 25),
-        ("alarms", 80, None),
+        ("alarms firing", 12, 25),
+        ("alarms firing", 80, None),
     ]
 
 
@@ -103,14 +103,14 @@ def test_each_kind_of_trigger_has_its_own_targets_and_end():
         "dayu.rollout_ended": {"time_s": [1.0, 90.0], "rollout": [1, 2], "outcome": ["done", "rolled-back"]},
     }
     tables = create_tables(facts)
-    assert [(trigger.number, trigger.start_s, trigger.end_s, trigger.text) for trigger in list_triggers(tables)] == [
-        (1, 10, 20, "machines m1, m2 crash and are down for up to 10 s"),
-        (2, 30, 40, "the fault link-loss hits r1 for 10 s"),
-        (3, 35, None, "the fault link-loss hits r1 for the rest of the run"),
-        (4, 50, 65, "a drain of machines m1, m2 starts, which ends after 15 s"),
-        (5, 60, None, "a drain of machine m3 starts, which does not finish in this run"),
-        (6, 70, 70, "machine m4 is added"),
-        (7, 80, 90, "a rollout of pangu 1.1 starts, which is rolled back after 10 s"),
+    assert [(trigger.name, trigger.start_s, trigger.end_s, trigger.text) for trigger in list_triggers(tables)] == [
+        ("m1 and m2 crash", 10, 20, "machines m1, m2 crash"),
+        ("r1 link loss", 30, 40, "link-loss on r1"),
+        ("r1 link loss", 35, None, "link-loss on r1"),
+        ("m1 and m2 drain", 50, 65, "drain of machines m1, m2"),
+        ("m3 drain", 60, None, "drain of machine m3"),
+        ("m4 added", 70, 70, "machine m4 is added"),
+        ("rollout of pangu 1.1", 80, 90, "rollout of pangu 1.1: rolled back"),
     ]
     assert list_trigger_starts_s(tables) == [10, 30, 35, 50, 60, 70, 80]
 
@@ -127,9 +127,9 @@ def test_a_release_of_a_web_application_is_a_trigger_until_its_own_end():
     }
     tables = create_tables(facts)
     assert [(trigger.end_s, trigger.text) for trigger in list_triggers(tables)] == [
-        (40, "a release of a 2 starts, which is rolled back after 30 s"),
-        (25, "a release of b 2 starts, which is done after 5 s"),
-        (None, "a release of a 2 starts, which does not finish in this run"),
+        (40, "release of a 2: rolled back"),
+        (25, "release of b 2: done"),
+        (None, "release of a 2: unfinished"),
     ]
     assert list_trigger_starts_s(tables) == [10, 20, 50]
 
@@ -140,7 +140,7 @@ def test_a_crowd_is_a_trigger_while_its_load_runs():
     tables = run(STORAGE, "duration=10s", load).tables
     first, second = list_triggers(tables)
     assert (first.start_s, first.end_s, second.start_s, second.end_s) == (2, 6, 8, 9)
-    assert first.text == 'a crowd raises the load "web" to 3 times its rate for 4 s'
+    assert first.text == "surge of web to 3 times its request rate"
     assert list_trigger_starts_s(tables) == [2, 8]
 
 
@@ -176,7 +176,7 @@ def test_two_short_repairs_of_disks_are_two_periods(model):
     result = run(STORAGE, model, f"faults=[{', '.join(faults)}]")
     for (start_s, end_s), fault_s in zip(find(result, "pangu", "repair"), (60, 120), strict=True):
         assert fault_s <= start_s < end_s < fault_s + 10
-    assert add_up_s(result, "pangu", "replicas missing") == pytest.approx(result.metrics["pangu.time_at_risk_s"])
+    assert add_up_s(result, "pangu", "chunks degraded") == pytest.approx(result.metrics["pangu.time_at_risk_s"])
     copied_bytes = result.tables.total("pangu.repair", "size_bytes")
     assert add_up_s(result, "pangu", "repair") == pytest.approx(copied_bytes / result.metrics["pangu.repair_bytes_per_s"])
 
@@ -210,7 +210,7 @@ def test_no_repair_waits_for_lost_chunks(model):
     result = run(STORAGE, model, faults, "pangu.replicas=2", "duration=90s")
     assert result.tables.last("pangu.survival", "lost")
     assert isinstance(result.metrics["pangu.time_at_risk_s"], AtLeast)
-    assert find(result, "pangu", "replicas missing") == [(60, inf)]
+    assert find(result, "pangu", "chunks degraded") == [(60, inf)]
     assert find(result, "pangu", "repair")[-1][1] == result.tables.last("pangu.repair", "time_s")
 
 
@@ -258,7 +258,7 @@ def test_partitions_are_unloaded_for_as_long_as_their_longest_pause():
         "ots={workers: 2, tables: [{name: usertable, records: 100, partitions: 4}]}",
         "faults=[{kind: process-kill, at: 15s, restart_after: 1s, target: {role: fuxi.worker, mode: all}}]",
     )
-    ((start_s, end_s),) = find(result, "ots", "partitions unloaded")
+    ((start_s, end_s),) = find(result, "ots", "partitions unavailable")
     assert (start_s, end_s - start_s) == (15, pytest.approx(result.metrics["fuxi.partition_pause_s.max"]))
 
 
@@ -281,7 +281,7 @@ def test_a_fault_states_its_severity_and_the_role_of_its_target(tmp_path):
         ],
     }
     assert list(feitian_sim.run(scenario, output=tmp_path).triggers["text"]) == [
-        "the fault disk-slow hits r1/m0/d0 for 1 s (factor = 20)",
-        "the fault network-delay hits r1/m0/nic for 1 s (delay = 1ms to 5ms)",
-        "machine r0/m0 crashes and is down for 1 s (leader of nuwa.server)",
+        "disk-slow on r1/m0/d0 (factor = 20)",
+        "network-delay on r1/m0/nic (delay = 1ms to 5ms)",
+        "machine r0/m0 crashes (leader of nuwa.server)",
     ]

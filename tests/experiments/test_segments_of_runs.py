@@ -6,6 +6,7 @@ import csv
 import json
 import math
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from pathlib import Path
@@ -154,38 +155,46 @@ def _check_csv(run: CheckedRun) -> None:
                 "max_s": cells.max_s,
             }
         assert {name: float(line[name]) if line[name] else None for name in expected} == pytest.approx(expected), line
-        assert line["in_force"].count("#") == len(run.rows[index].triggers)
+        assert not (run.rows[index].triggers and line["in_force"].startswith("no active fault"))
     counted = sum(int(line["requests"]) for line in lines)
     assert counted == sum(request.end_s is None or request.end_s >= spans_s[0][0] for request in run.requests)
 
 
 def _check_screen(run: CheckedRun) -> None:
     lines = format_screen(build_report(run.results.directory), width=300, everything=True).splitlines()
-    is_divided = 1 < len(run.rows) <= 16
-    first = next(number for number, line in enumerate(lines) if "answers/s" in line or " slowest" in line[-8:])
-    assert ("in force" in lines[first]) == is_divided
-    # Numbers end where their heading does.
-    ends = {match[0]: match.end() for match in re.finditer(r"\S+(?: \S+)*", lines[first])}
     indices = range(len(run.rows))
-    for line, group in zip(lines[first + 1 :], [[index] for index in indices] if is_divided else [indices], strict=False):
+    _check_table(run, lines, "Workloads", [indices])
+    total = run.table.compute_cells(indices)
+    is_divided = 1 < len(run.rows) <= 16 and total.succeeded + total.errors + total.open >= 100
+    assert any(line.startswith("Phases of") for line in lines) == is_divided
+    if is_divided:
+        _check_table(run, lines, "Phases of", [[index] for index in indices])
+
+
+def _check_table(run: CheckedRun, lines: list[str], title: str, groups: list[Sequence[int]]) -> None:
+    """Check the table with a title, which has a row for each group of segments."""
+    first = next(number for number, line in enumerate(lines) if line.startswith(title)) + 1
+    # Numbers end where their heading does.
+    ends = {match[0]: match.end() for match in re.finditer(r"\S+", lines[first])}
+    assert {"requests", "failed", "req/s", "p50", "p99", "max"} <= ends.keys()
+    for line, group in zip(lines[first + 1 :], groups, strict=False):
         if (cells := run.table.compute_cells(group)) is None:
             continue
         count = cells.succeeded + cells.errors + cells.open
         expected = {
             "requests": count,
-            "answers/s": cells.rate_per_s,
+            "req/s": cells.rate_per_s,
             "failed": cells.errors,
-            "median": cells.p50_s,
+            "p50": cells.p50_s,
             "p99": cells.p99_s,
-            "slowest": cells.max_s,
-            "from": run.rows[group[0]].start_s,
-            "for": run.rows[group[0]].end_s - run.rows[group[0]].start_s,
+            "max": cells.max_s,
+            "start": run.rows[group[0]].start_s,
+            "duration": run.rows[group[0]].end_s - run.rows[group[0]].start_s,
         }
-        assert "failed" in ends or not cells.errors
         for heading in expected.keys() & ends.keys():
             text = line[: ends[heading]].split("  ")[-1].strip()
             if text == "-":
-                assert count < (20 if heading == "answers/s" else 2) or cells.errors == count, (heading, line)
+                assert count < 20 if heading == "req/s" else not cells.succeeded, (heading, line)
             else:
                 assert parse_quantity(text) == pytest.approx(expected[heading], rel=PRINTED), (heading, line)
 
@@ -200,12 +209,12 @@ def _check_periods(run: CheckedRun) -> None:
     def multiply_out(name: str) -> float:
         return metrics.get(f"{name}.mean", 0.0) * (metrics.get(f"{name}.count", 0.0) + metrics.get(f"{name}.open", 0.0))
 
-    assert add_up("pangu: replicas missing") == pytest.approx(metrics.get("pangu.time_at_risk_s", 0.0))
+    assert add_up("pangu: chunks degraded") == pytest.approx(metrics.get("pangu.time_at_risk_s", 0.0))
     assert add_up("pangu: no master") == pytest.approx(multiply_out("pangu.failover_s"))
     assert add_up("fuxi: no master") == pytest.approx(multiply_out("fuxi.failover_s"))
     assert add_up("rds: no primary") == pytest.approx(multiply_out("rds.failover_s"))
     # These metrics count several logs, VMs or partitions, whose outages may overlap.
-    for name, metric in (("ecs: VM down", "ecs.outage_s"), ("ots: partitions unloaded", "fuxi.partition_pause_s")):
+    for name, metric in (("ecs: VM down", "ecs.outage_s"), ("ots: partitions unavailable", "fuxi.partition_pause_s")):
         assert metrics.get(f"{metric}.max", 0.0) - 1e-6 <= add_up(name) <= multiply_out(metric) + 1e-6, name
     if "pangu.time_at_risk_s" not in metrics:
         assert add_up("nuwa: no leader") == pytest.approx(multiply_out("replog.leaderless_s"))

@@ -124,7 +124,7 @@ def test_the_time_of_a_gang_follows_dalys_formula(interval_minutes, tmp_path):
 @pytest.mark.parametrize("duration", ["12h", pytest.param("15d", marks=pytest.mark.slow)])
 def test_the_timeline_shows_reruns_that_never_succeed(duration):
     result = simulate(TRAINING, "batched", f"duration={duration}", "load[0].jobs[0].tasks.t.checkpoint_every=null")
-    reruns = [period for period in build_timeline(result.tables).periods if period.state == "reruns"]
+    reruns = [period for period in build_timeline(result.tables).periods if period.state == "task reruns"]
     assert reruns[-1].end_s is None
     assert len(reruns) == result.metrics["fuxi.attempts_count"] / 16 - 1
 

@@ -93,7 +93,7 @@ def test_the_csv_is_in_base_units(drawings: dict[str, Drawing]) -> None:
 def test_triggers_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
     for name in ("recovery", "throughput", "latency", "redundancy", "repair", "traffic"):
         marks = [row["series"] for row in rows(drawings[name]) if row["panel"] == "marks"]
-        assert [mark for mark in marks if mark != "cut"] == ["warm-up (not measured)", "#1 rack-power-loss"]
+        assert [mark for mark in marks if mark != "cut"] == ["warm-up (not measured)", "rack-power-loss"]
 
 
 def test_axes_have_units(drawings: dict[str, Drawing]) -> None:

@@ -97,18 +97,18 @@ def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one
 
 @pytest.mark.slow
 def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
-    assert "1 of 2 expectations does not hold" in text
+    assert "1 of 2 passed" in text
     assert "pangu.chunk_repair_after_detection_s.p95 &lt; 15m" in text
 
 
-@pytest.mark.parametrize(("failed", "phrase"), [(1, "FAILED"), (0, "UNKNOWN")])
+@pytest.mark.parametrize(("failed", "phrase"), [(1, "failed"), (0, "undecided")])
 def test_not_known_is_not_failed(tmp_path: Path, failed: int, phrase: str) -> None:
     folder = write_results(tmp_path / "run", baseline=False, eventful=False)
     path = folder / "summary.json"
     summary = json.loads(path.read_text(encoding="utf-8"))
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}
     path.write_text(json.dumps(summary), encoding="utf-8")
-    assert re.findall(r">(PASS|FAILED|UNKNOWN): pangu", _format_page(folder)) == [phrase, "PASS"]
+    assert re.findall(r"(ok|failed|undecided)</td><td[^>]*>pangu", _format_page(folder)) == ["ok", phrase]
 
 
 @pytest.mark.slow
@@ -155,6 +155,5 @@ def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(
     *figures, html = report(write_results(tmp_path))
     shown = re.findall(r'<figure id="figure-([\w-]+)"', html.read_text(encoding="utf-8"))
     assert len(shown) > 3
-    # The page leaves out the figures that are panels of the recovery figure.
-    assert {path.stem for path in figures if path.suffix == ".svg"} - set(shown) == {"throughput", "redundancy"}
+    assert {path.stem for path in figures if path.suffix == ".svg"} == set(shown)
     assert {path.stem for path in figures if path.suffix == ".png"} == set(shown[:3])

@@ -62,7 +62,7 @@ def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     down = dict(series(drawing, "instances down", "instances down"))
     assert max(count for count in down.values() if count is not None) == 2
     assert down[FAULT_S + 60] == 0
-    assert series(drawing, "marks", "#1 machine-crash")
+    assert series(drawing, "marks", "machine-crash")
 
 
 @pytest.mark.slow

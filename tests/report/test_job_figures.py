@@ -102,7 +102,7 @@ def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Draw
     shown = drawings["resources"].axes[0]
     highest = 100 * max(value for _, value in rows(drawings["resources"], "cpu")["requested"])
     assert 150 < highest < shown.get_ylim()[1]
-    assert [text.get_text() for text in shown.texts] == ["#1"]
+    assert not shown.texts
     folder = write_job_results(tmp_path / "jobs", tasks=4)
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.usage.parquet"
     usage = read_columns(path)
@@ -116,7 +116,7 @@ def test_faults_are_shaded_in_every_figure_over_time(drawings: dict[str, Drawing
     """The lost machine is marked, also in the part of the run that the Gantt chart shows."""
     for name in ("resources", "job-queue", "job-gantt", "quota", "decisions", "service"):
         marks = rows(drawings[name], "marks")
-        assert marks["#1 machine-crash"][0][0] == FAULT_S, name
+        assert marks["machine-crash"][0][0] == FAULT_S, name
 
 
 def test_the_partitions_of_a_service_are_what_the_facts_say(drawings: dict[str, Drawing]) -> None:

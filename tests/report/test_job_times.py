@@ -91,7 +91,7 @@ def test_the_report_groups_jobs_and_names_a_task_without_compute_time(tmp_path: 
         write(tmp_path, loads, duration="30s", sample_every="5s", fuxi=fuxi), output=tmp_path / "out"
     )
     screen = " ".join(repr(results).split())
-    assert "The mean successful job took 10 s: 60 % computing, 40 % starting processes." in screen
+    assert "Mean job completion time 10 s" in screen
     assert "etl, 3 jobs 10.0 0.0 4.0 0.0 0.0 6.0 0.0" in screen
     assert "map 7.0 0.0 1.0 0.0 0.0 6.0 0.0 2.0" in screen
     assert "no compute time is stated for etl.j.idle, so" in screen
@@ -133,11 +133,13 @@ def test_a_task_keeps_its_time_from_before_a_failover(tmp_path: Path) -> None:
     assert 16 <= times["compute"] <= 20
 
 
-@pytest.mark.parametrize(("time_limit", "opening"), [("5s", "The job failed."), ("1h", "The job did not finish.")])
-def test_the_report_opens_with_a_job_that_did_not_succeed(tmp_path: Path, time_limit: str, opening: str) -> None:
+@pytest.mark.parametrize(
+    ("time_limit", "pattern"), [("5s", "Warning 1 job failed: stopped"), ("1h", "cut, 1 unfinished")]
+)
+def test_the_report_shows_a_job_that_did_not_succeed(tmp_path: Path, time_limit: str, pattern: str) -> None:
     loads = [job("cut", "0s", {"t": task(1, "1m")}) | {"time_limit": time_limit}]
     path = write(tmp_path, loads, duration="10s", sample_every="5s", fuxi={"model": "batched"})
-    assert opening in repr(feitian_sim.run(path, output=tmp_path / "out"))
+    assert re.search(pattern, " ".join(repr(feitian_sim.run(path, output=tmp_path / "out")).split()))
 
 
 @pytest.mark.parametrize("has_cache", [False, True])
@@ -147,7 +149,7 @@ def test_the_legend_names_the_page_cache_of_a_shuffle(tmp_path: Path, has_cache:
         tmp_path, loads, duration="10s", sample_every="5s", fuxi={"jobs": {"shuffle": {"page_cache": has_cache}}}
     )
     screen = " ".join(repr(feitian_sim.run(path, output=tmp_path / "out")).split())
-    assert ("Shuffle: from memory" in screen) == has_cache
+    assert ("shuffle reads from memory" in screen) == has_cache
 
 
 def test_a_comparison_of_one_job_states_its_time_in_one_unit(tmp_path: Path) -> None:

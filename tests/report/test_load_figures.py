@@ -46,13 +46,13 @@ def test_a_load_of_any_system_has_its_latency(group, name):
     assert {row[0] for row in group.plot(name).rows} - {"marks"} == {"puts"}
 
 
-def test_two_failovers_are_two_bars_and_two_numbered_triggers(group):
+def test_two_failovers_are_two_bars_and_two_marks(group):
     drawing = group.plot("recovery")
     bars = [bar for bar in _list_bars(drawing, "Nuwa: no leader") if bar[0] >= 4]
     assert [start_s for start_s, _ in bars] == [4, 8]
     assert all(0 < end_s - start_s < 4 for start_s, end_s in bars)
     marks = [(row[1], row[2]) for row in drawing.rows if row[0] == "marks" and row[2] >= 4]
-    assert marks == [("#1 process-kill", 4), ("#2 process-kill", 8), *(("cut", end_s) for _, end_s in bars)]
+    assert marks == [("process-kill", 4), ("process-kill", 8), *(("cut", end_s) for _, end_s in bars)]
 
 
 def test_two_short_repairs_are_two_short_bars(tmp_path):
@@ -90,25 +90,24 @@ def test_a_lone_job_has_a_gantt_chart_and_no_distribution(tmp_path):
             results.plot(name)
 
 
-@pytest.mark.parametrize(("count", "numbers", "lines"), [(2, ["#1", "#2"], 2), (300, [], 1)])
-def test_hundreds_of_faults_are_one_row_of_ticks(count, numbers, lines):
+@pytest.mark.parametrize(("count", "shades", "lines"), [(2, 2, 2), (300, 0, 1)])
+def test_hundreds_of_faults_are_one_row_of_ticks(count, shades, lines):
     triggers = tuple(
-        Trigger(number=number, effect=Effect.FAULT, kind="crash", text="", start_s=2.0 * number, end_s=2.0 * number + 1)
+        Trigger(name="", effect=Effect.FAULT, kind="crash", text="", start_s=2.0 * number, end_s=2.0 * number + 1)
         for number in range(1, count + 1)
     )
     duration_s = 2.0 * count + 2
     builder = FigureBuilder([1.0])
     axes = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "a").axes
     draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, duration_s)), 0.0, duration_s)
-    assert ([text.get_text() for text in axes.texts], len(axes.lines)) == (numbers, lines)
-    assert len(axes.patches) == len(numbers)
+    assert (len(axes.patches), len(axes.lines)) == (shades, lines)
 
 
 @pytest.mark.parametrize("kinds", [("crash", "slow", "delay"), ("crash", "crash", "crash")])
 def test_faults_that_overlap_are_bars_in_rows_of_their_own(kinds):
     windows_s = [(1.0, 5.0), (2.0, 5.0), (3.0, 4.0)]
     triggers = tuple(
-        Trigger(number=number, effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
+        Trigger(name=str(number), effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
         for number, (kind, (start_s, end_s)) in enumerate(zip(kinds, windows_s, strict=True), start=1)
     )
     builder = FigureBuilder([1.0])

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.plots import Plots
-from feitian_sim.report.sections.workloads import describe_loads
+from feitian_sim.report.sections.workloads import describe_workloads
 
 pytestmark = pytest.mark.slow
 PAUSE = """\
@@ -49,7 +49,7 @@ def test_a_failed_lookup_of_the_schema_is_no_further_error(folder: Path) -> None
 
 
 def test_the_summary_explains_lower_bounds(folder: Path) -> None:
-    table, *_ = describe_loads(RunData(folder).answer)
+    table = describe_workloads(RunData(folder).answer)
     assert "never answered" in table.legend
 
 

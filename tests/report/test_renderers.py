@@ -1,4 +1,4 @@
-"""The renderers lay out any report within their limits, and know no kind of study."""
+"""The renderers lay out any report within the width, and know no kind of study."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def draw_table(draws: random.Random, priority: Priority) -> Table:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_a_screen_fits_and_keeps_the_answer_and_the_worst_news(seed):
+def test_a_screen_keeps_every_value_and_opens_with_the_worst_news(seed):
     draws = random.Random(seed)
     tables = [draw_table(draws, priority) for priority in (Priority.SHOWN, Priority.SHOWN, Priority.SHOWN)]
     notes = [Diagnostic(code="note", severity=Severity.NOTE, message="note " * 20)] * 6
@@ -48,10 +48,8 @@ def test_a_screen_fits_and_keeps_the_answer_and_the_worst_news(seed):
     report = Report(title="", sections=[ANSWER, *tables], diagnostics=[*notes, loss], links=[Link("Explore", "it")])
     lines = f"{format_screen(report)}\n{format_footer(report, 'results', None)}".splitlines()
     assert lines[:3] == ["Degraded  Data was lost.", "", *ANSWER.sentences]
-    assert len(lines) <= 35
-    everything = format_screen(report, everything=True)
-    assert max(map(len, (*lines, *everything.splitlines()))) <= 100
-    assert all(cell in everything for table in tables for row in table.rows for cell in row.cells[1:])
+    assert max(map(len, lines)) <= 100
+    assert all(cell in "\n".join(lines) for table in tables for row in table.rows for cell in row.cells[1:])
 
 
 def test_a_note_appears_only_with_a_value_that_it_qualifies():
@@ -100,8 +98,9 @@ def test_control_characters_never_reach_a_terminal():
     assert "\x1b" not in format_screen(Report(title="", question=text, sections=sections))
 
 
-def test_a_table_of_segments_wraps_its_text_and_keeps_its_last_column():
-    columns = ["from", "for", "in force", "requests", "answers/s", "median", "p99", "slowest"]
-    cells = ["74.8 s", "19.3 ms", "#1, #2, partitions unloaded, repair", "192", "0", "9,136 ms", "16,576 ms", "17,414 ms"]
-    table = Table(columns=columns, rows=[Row(cells)], numeric=[0, 1, 3, 4, 5, 6, 7], is_indented=True)
-    assert format_screen(Report(title="", sections=[table])).splitlines()[0].split()[-2:] == ["p99", "slowest"]
+def test_a_table_of_phases_wraps_its_label_and_is_not_split():
+    columns = ["start", "duration", "requests", "failed", "req/s", "p50", "p99", "max", "phase"]
+    label = "r3 power loss, r1/m0 crash, repair; affected: Nuwa, OTS"
+    cells = ["74.8 s", "19.3 ms", "192", "0", "0", "9.14 s", "16.6 s", "17.4 s", label]
+    table = Table(columns=columns, rows=[Row(cells)], numeric=range(8), is_indented=True)
+    assert format_screen(Report(title="", sections=[table])).splitlines()[0].split() == columns

@@ -52,7 +52,7 @@ def _check_seed(seed: int) -> None:
     rows = list_rows(triggers, periods, warmup_s, DURATION_S)
     segments = divide(
         [
-            Trigger(number=int(name), effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
+            Trigger(name=name, effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
             for name, kind, start_s, end_s in triggers
         ],
         [
@@ -64,7 +64,7 @@ def _check_seed(seed: int) -> None:
     )
     for segment, row in zip(segments, rows, strict=True):
         assert (segment.start_s, segment.end_s) == (row.start_s, row.end_s), seed
-        assert [str(trigger.number) for trigger in segment.triggers] == [trigger.name for trigger in row.triggers], seed
+        assert [trigger.name for trigger in segment.triggers] == [trigger.name for trigger in row.triggers], seed
         assert [period.state for period in segment.periods] == [period.name for period in row.periods], seed
 
     failure_ratio = draws.choice([0.0, 0.1, 1.0])

@@ -189,12 +189,12 @@ def test_a_load_whose_requests_all_fail_is_named_with_its_error():
     """A service time of 1 s is above the deadline of 0.1 s; the other load is healthy."""
     rpc = "kind: rpc, arrival: {kind: constant, rate: 2/s}, stop: 2100ms"
     (warning,) = run_warnings(f"load: [{{{rpc}, name: late, service: 1s, deadline: 100ms}}, {{{rpc}}}]")
-    assert warning == "load late completed nothing: 4 requests failed; the commonest error (4 times): deadline"
+    assert warning == "workload late completed nothing: 4 requests failed; the commonest error (4 times): deadline"
 
 
 def test_a_load_whose_requests_never_end_is_named():
     (warning,) = run_warnings("load: [{kind: rpc, arrival: {kind: constant, rate: 2/s}, service: 1m, deadline: 1h}]")
-    assert warning.startswith("load rpc completed nothing: its requests never ended (")
+    assert warning.startswith("workload rpc completed nothing: its requests never ended (")
 
 
 def test_a_write_that_makes_progress_is_not_called_hung():
@@ -206,7 +206,7 @@ def test_creating_its_file_does_not_count_as_the_work_of_a_load():
     """No record of 32 MiB is transferred in 1 ms."""
     text = "pangu: {client: {data_deadline: 1ms}}\nload: [{kind: append, clients: 1, record_size: 32MiB, limit: 1}]"
     (warning,) = run_warnings(text)
-    assert warning.startswith("load append completed nothing")
+    assert warning.startswith("workload append completed nothing")
 
 
 def test_an_error_is_a_result_to_a_history():
@@ -219,7 +219,7 @@ def test_a_load_whose_service_is_never_ready_is_named():
     """The workers of OTS take 1 h to start; the second load is not due within the run."""
     text = "pangu: {}\nfuxi: {tubo: {process_start: 1h}}\nots: {tables: [{name: usertable}]}\n"
     (warning,) = run_warnings(text + "load: [{kind: ycsb, clients: 1}, {kind: ycsb, clients: 1, start: 1m}]")
-    assert warning.startswith("load ycsb completed nothing: it never started, because OTS did not become ready")
+    assert warning.startswith("workload ycsb completed nothing: it never started, because OTS did not become ready")
 
 
 # Invariants

@@ -1,4 +1,4 @@
-"""Computes an experiment's key findings (``Answer``). Timeline and load statistics use the first run."""
+"""Computes what the report of a run shows (``Answer``). The timeline and the workloads are those of the first run."""
 
 from __future__ import annotations
 
@@ -11,38 +11,32 @@ from typing import Any
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
-from feitian_sim.experiments.answer.goals import main_values, value_names
+from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
+from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
+from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
+from feitian_sim.experiments.answer.text import describe_cluster
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline, divide
-from feitian_sim.kernel.measures.metric import Metric, Tables
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.platform.requests import requests_of
 
-#: With more segments, a report counts the triggers by kind, and has one row for each load.
+#: With more segments, a report has no table of phases.
 MAX_SEGMENTS = 16
 #: A timeline with more triggers and periods is stored in a file of its own, so that summary.json stays small.
 _MAX_INLINE_ENTRIES = 100
 TIMELINE_FILE = "timeline.json"
-_MAX_HEADLINES = 4
 #: A run states it among its conditions, not among its results.
 _FILL = "pangu.fill_ratio"
-
-
-@dataclass(frozen=True, slots=True)
-class Headline:
-    """A value that the summary shows: its name (``pangu.read_latency_s.p99``) and its label."""
-
-    name: str
-    label: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,17 +47,19 @@ class Answer:
     timeline: Timeline = field(default_factory=Timeline)
     #: With more than ``MAX_SEGMENTS`` segments, only their totals. ``segments.csv`` has the rest.
     loads: tuple[LoadResult, ...] = ()
-    headlines: tuple[Headline, ...] = ()
+    #: The rows of the Summary, in order. The metrics of the results have their values.
+    summary: tuple[SummaryValue, ...] = ()
+    #: The size of the cluster, such as ``5 racks x 4 machines``.
+    cluster: str = ""
+    is_batched: bool = False
+    #: The names of the workloads whose counts are estimated from a sample of their requests.
+    sampled_loads: tuple[str, ...] = ()
     #: The share of the raw disk capacity that Pangu uses; None without Pangu.
     fill_ratio: float | None = None
-    #: Whether the scenario chose the headlines with ``show``.
-    has_show: bool = False
     #: Whether several runs have started from one layout of the dataset.
     shares_layout: bool = False
     #: The names of the values for which the statistics of the loads stand.
     load_metrics: tuple[str, ...] = ()
-    #: Whether any metric of lost data is positive in any run.
-    has_loss: bool = False
     #: The number of the run that violated an invariant; None if none did, or only the baseline.
     violated_run: int | None = None
     #: What the subsystems decided in the first run.
@@ -130,38 +126,19 @@ def answer_of(
     loads = measure_loads(scenario, tables, timeline, find_requests, shortfalls)
     if len(timeline.segments) > MAX_SEGMENTS:
         loads = tuple(replace(load, segments=()) for load in loads)
-    headlines = default_headlines(declared(scenario.used), values, after_incident=bool(timeline.triggers))
-    names = value_names(scenario.shown_metrics, loaded.metrics) or headlines
+    summary = select_summary([(loaded, values)], value_names(scenario.shown_metrics, loaded.metrics))
     return Answer(
         question=" ".join((scenario.question or "").split()),
         timeline=timeline,
         loads=loads,
-        headlines=tuple(
-            Headline(name, loaded.metrics.label(name, runs=scenario.runs))
-            for name in names
-            if not find_shortfall(shortfalls, name)
-        ),
+        summary=tuple(entry for entry in summary if not find_shortfall(shortfalls, entry.name)),
+        cluster=describe_cluster(scenario.cluster),
+        is_batched=bool(list_batched(scenario)),
+        sampled_loads=list_sampled_loads(tables, values),
         fill_ratio=values.get(_FILL),
-        has_show=bool(scenario.shown_metrics),
         shares_layout=scenario.shares_layout and scenario.runs > 1,
         load_metrics=tuple(name for name in list_load_values(scenario, ("p50", "p99", "max")) if name in values),
-        has_loss=any(values.get(metric.id) for metric in declared(scenario.used) if metric.category == "loss"),
         decisions=collect_decisions(tables, scenario.used),
         warmup_s=tables.warmup_s,
         duration_s=tables.duration_s,
     )
-
-
-def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *, after_incident: bool) -> list[str]:
-    """Return the names of a few headline values for each active subsystem, highest layer first.
-
-    ``metrics`` are in declaration order, from the lowest layer up. A zero is shown only for a loss metric after an
-    incident, where "nothing was lost" is informative.
-    """
-    by_subsystem: dict[str, list[str]] = {}
-    for metric in (metric for metric in metrics if metric.headline and metric.id != _FILL):
-        names = by_subsystem.setdefault(metric.id.partition(".")[0], [])
-        shows_zero = after_incident and metric.category == "loss"
-        names += [name for name in main_values(metric) if name in values and (values[name] or shows_zero)]
-    active = [names for names in reversed(by_subsystem.values()) if any(values[name] for name in names)]
-    return [name for names in active for name in names[:_MAX_HEADLINES]]

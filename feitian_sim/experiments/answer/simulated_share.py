@@ -4,10 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_quantity
 
 _SHARE, _REQUESTS = "pangu.simulated_time_ratio", "pangu.requests_simulated_count"
 _WEIGHT = "pangu.row_weight_count"
+
+
+def list_sampled_loads(run: Tables, values: Mapping[str, float]) -> tuple[str, ...]:
+    """Return the names of the workloads of which the batched model simulated only a sample of the requests."""
+    if values.get(_SHARE, 1.0) >= 1:
+        return ()
+    return tuple(dict.fromkeys(run.column("pangu.operation_bin", "load").tolist()))
 
 
 def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
@@ -32,4 +40,4 @@ def _describe_requests(variants: Iterable[Mapping[str, float | None]]) -> list[s
 
 def shared_layout_sentence(who: str = "The runs") -> str:
     """Say what ``pangu.share_layout`` means for the intervals over the runs that ``who`` names."""
-    return f"{who} share one layout and survey (pangu.share_layout): intervals leave out the chance of placement."
+    return f"{who} share one layout and survey (pangu.share_layout): intervals leave out the randomness of placement."

@@ -6,10 +6,22 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.runtime.subsystem import building_order
+from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.scenario import Loaded
 
 #: The title of the values that the scenario names under ``show``, and that no system has in its summary.
 REQUESTED_TITLE = "Requested metrics"
+_FLOWS = ("hardware.flow_s.count", "hardware.flow_s.open", "hardware.flows_failed_count")
+#: The rows of the workloads that run on the hardware alone, which no system declares.
+_HARDWARE_ROWS = (
+    SummaryRow("hardware.flow_s.mean", "Mean flow completion time"),
+    SummaryRow("hardware.flow_s.p99", "p99 flow completion time"),
+    SummaryRow("hardware.flows_failed_count", "Flows aborted", if_positive=_FLOWS),
+    if_positive("hardware.cross_zone_bytes", "Traffic between zones"),
+    if_positive("hardware.cross_zone_usd", "Cost of traffic between zones"),
+    SummaryRow("workloads.request_wait_s.mean", "Mean queueing time"),
+    SummaryRow("workloads.request_response_s.mean", "Mean response time"),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +44,9 @@ def select_summary(
     """
     systems = {system.name: system for loaded, _ in variants for system in loaded.scenario.used}
     selected: dict[str, SummaryValue] = {}
+    for row in _HARDWARE_ROWS:
+        if row.metric in requested or any(row.applies(values) for _, values in variants):
+            selected[row.metric] = SummaryValue("Hardware", row.metric, row.label)
     for system in building_order(systems.values()):
         own = [values for loaded, values in variants if system in loaded.scenario.used]
         for row in system.summary:
@@ -39,5 +54,10 @@ def select_summary(
                 selected[row.metric] = SummaryValue(system.title or system.name, row.metric, row.label)
     for name in requested:
         label = variants[0][0].metrics.label(name)
-        selected.setdefault(name, SummaryValue(REQUESTED_TITLE, name, label[:1].upper() + label[1:]))
+        selected.setdefault(name, SummaryValue(REQUESTED_TITLE, name, _capitalize(label)))
     return tuple(selected.values())
+
+
+def _capitalize(label: str) -> str:
+    """Return a label with a capital first letter, unless its first word has its own spelling, as ``vCPUs`` has."""
+    return label[:1].upper() + label[1:] if label.partition(" ")[0].islower() else label

@@ -1,13 +1,14 @@
-"""Words the verdict on an expectation, and names systems and their states."""
+"""Words the verdict on an expectation, and names the cluster, its systems and the phases of a run."""
 
 from __future__ import annotations
 
-from collections import Counter
-
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.kernel.measures.incident import Timeline
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel.measures.incident import Effect, Timeline
+from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+_UNAVAILABLE = (Effect.LEADERLESS, Effect.OUTAGE)
 
 
 def verdict_word(verdict: Verdict) -> str:
@@ -38,17 +39,27 @@ def get_system_name(name: str) -> str:
     return get_system_title(name).partition(" (")[0]
 
 
-def list_in_force(timeline: Timeline) -> list[str]:
-    """Name what is in force in each segment, such as ``#1, no primary``, with the highest layer first.
+def describe_cluster(cluster: ClusterConfig) -> str:
+    """Return the size of a cluster without its clients, such as ``5 racks x 4 machines``."""
+    rack_count = len(cluster.rack_names)
+    racks = counted(rack_count, "rack")
+    if cluster.machine_list is None and cluster.server_count == rack_count * cluster.machines_per_rack:
+        size = f"{racks} x {counted(cluster.machines_per_rack, 'machine')}"
+    else:
+        size = f"{counted(cluster.server_count, 'machine')} in {racks}"
+    return f"{size} in {counted(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size
 
-    A state that several systems report is named with its system.
+
+def label_phases(timeline: Timeline) -> list[str]:
+    """Return a label for each segment, such as ``r3 power loss, repair; affected: Nuwa``.
+
+    It names the active faults and operations, the background work, and the systems without a leader or in an outage.
     """
-    systems_by_state = Counter(state for _, state in {(period.system, period.state) for period in timeline.periods})
-    texts = []
+    labels = []
     for segment in timeline.segments:
-        names = [f"#{trigger.number}" for trigger in segment.triggers]
-        for period in reversed(segment.periods):
-            is_shared = systems_by_state[period.state] > 1
-            names.append(f"{get_system_name(period.system)}: {period.state}" if is_shared else period.state)
-        texts.append(", ".join(dict.fromkeys(names)))
-    return texts
+        names = [trigger.name for trigger in segment.triggers]
+        names += [period.state for period in segment.periods if period.effect not in _UNAVAILABLE]
+        affected = [get_system_name(period.system) for period in segment.periods if period.effect in _UNAVAILABLE]
+        label = ", ".join(dict.fromkeys(names)) or "no active fault"
+        labels.append(f"{label}; affected: {', '.join(dict.fromkeys(affected))}" if affected else label)
+    return labels

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from math import inf
 from operator import attrgetter
 from types import SimpleNamespace
@@ -13,7 +13,6 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
 from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.kernel.measures.metric import Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime import trigger_times
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.runtime.decisions import iterate_facts
@@ -24,14 +23,21 @@ _MAX_NAMES = 3
 #: The common faults and the operations in plain words, with one target and with several.
 _PHRASES = {
     "rack-power-loss": ("rack {} loses power", "racks {} lose power"),
-    "machine-crash": ("machine {} crashes and is down", "machines {} crash and are down"),
+    "machine-crash": ("machine {} crashes", "machines {} crash"),
     "machine-loss": ("machine {} is lost with its data", "machines {} are lost with their data"),
     "disk-fail": ("disk {} fails", "disks {} fail"),
     "add": ("machine {} is added", "machines {} are added"),
-    "drain": ("a drain of machine {} starts", "a drain of machines {} starts"),
-    "decommission": ("a decommission of machine {} starts", "a decommission of machines {} starts"),
+    "drain": ("drain of machine {}", "drain of machines {}"),
+    "decommission": ("decommission of machine {}", "decommission of machines {}"),
 }
-_UNFINISHED = "does not finish in this run"
+#: What follows the target in the name of a trigger. For any other kind, it is the kind itself.
+_NOUNS = {
+    "rack-power-loss": "power loss",
+    "machine-crash": "crash",
+    "machine-loss": "lost",
+    "disk-fail": "disk failure",
+    "add": "added",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,8 +85,7 @@ def list_triggers(
         *_list_releases(run),
         *_list_crowds(run),
     ]
-    triggers.sort(key=attrgetter("start_s"))
-    return tuple(replace(trigger, number=number) for number, trigger in enumerate(triggers, start=1))
+    return tuple(sorted(triggers, key=attrgetter("start_s")))
 
 
 def _iterate_starts(run: Tables, kind: str) -> Iterator[SimpleNamespace]:
@@ -88,9 +93,15 @@ def _iterate_starts(run: Tables, kind: str) -> Iterator[SimpleNamespace]:
     return iterate_facts(starts, kind)
 
 
-def _create_trigger(effect: Effect, kind: str, text: str, start_s: float, end_s: float) -> Trigger:
-    """Return a trigger without its number. ``end_s`` is infinity if it has not ended."""
-    return Trigger(number=0, effect=effect, kind=kind, text=text, start_s=start_s, end_s=None if end_s == inf else end_s)
+def _create_trigger(effect: Effect, kind: str, *, name: str, text: str, start_s: float, end_s: float) -> Trigger:
+    """Return a trigger. ``end_s`` is infinity if it has not ended."""
+    return Trigger(name=name, effect=effect, kind=kind, text=text, start_s=start_s, end_s=None if end_s == inf else end_s)
+
+
+def _name(kind: str, targets: Sequence[str]) -> str:
+    first, *others = dict.fromkeys(targets)
+    subject = f"{first} and {len(others):,} more" if others[1:] else " and ".join([first, *others])
+    return f"{subject} {_NOUNS.get(kind, kind.replace('-', ' '))}".strip()
 
 
 def _describe(kind: str, targets: Sequence[str]) -> str:
@@ -98,7 +109,7 @@ def _describe(kind: str, targets: Sequence[str]) -> str:
     subject = ", ".join(names[:_MAX_NAMES]) or "the cluster"
     if len(names) > _MAX_NAMES:
         subject += f" and {len(names) - _MAX_NAMES:,} more"
-    return _PHRASES[kind][len(names) > 1].format(subject) if kind in _PHRASES else f"the fault {kind} hits {subject}"
+    return _PHRASES[kind][len(names) > 1].format(subject) if kind in _PHRASES else f"{kind} on {subject}"
 
 
 def _list_details(fault: Fault) -> list[str]:
@@ -119,14 +130,10 @@ def _list_faults(run: Tables, descriptions: Mapping[str, str], faults: Sequence[
     for (name, kind, start_s), windows in injections.items():
         text = _describe(kind, [descriptions.get(window.target, window.target) for window in windows])
         end_s = max(window.end_s for window in windows)
-        qualifier = "up to " if any(window.end_s < end_s for window in windows) else ""
-        if start_s < end_s < inf:
-            text += f" for {qualifier}{format_seconds(end_s - start_s)}"
-        elif end_s == inf and kind != "machine-loss":
-            text += f" for {qualifier}the rest of the run"
         if details.get(name):
             text += f" ({', '.join(details[name])})"
-        yield _create_trigger(Effect.FAULT, kind, text, start_s, end_s)
+        short_name = _name(kind, [window.target for window in windows])
+        yield _create_trigger(Effect.FAULT, kind, name=short_name, text=text, start_s=start_s, end_s=end_s)
 
 
 def _list_operations(run: Tables) -> Iterator[Trigger]:
@@ -136,9 +143,8 @@ def _list_operations(run: Tables) -> Iterator[Trigger]:
     for (_, action, start_s), machines in orders.items():
         text = _describe(action, machines)
         end_s = start_s if action == "add" else max(_find_drain_end_s(run, machine, start_s) for machine in machines)
-        if end_s > start_s:
-            text += f", which {_UNFINISHED if end_s == inf else f'ends after {format_seconds(end_s - start_s)}'}"
-        yield _create_trigger(Effect.OPERATION, action, text, start_s, end_s)
+        name = _name(action, machines)
+        yield _create_trigger(Effect.OPERATION, action, name=name, text=text, start_s=start_s, end_s=end_s)
 
 
 def _find_drain_end_s(run: Tables, machine: str, start_s: float) -> float:
@@ -155,16 +161,19 @@ def _find_drain_end_s(run: Tables, machine: str, start_s: float) -> float:
 
 
 def _list_rollouts(run: Tables) -> Iterator[Trigger]:
-    def describe(versions: str, outcome: str) -> str:
+    def name_rollout(versions: str) -> str:
         modules = versions.split(", ")
-        return f"a rollout of {f'{len(modules)} modules' if modules[1:] else versions} {outcome}"
+        return f"rollout of {f'{len(modules)} modules' if modules[1:] else versions}"
 
     ends = {ended.rollout: ended for ended in iterate_facts(run, "dayu.rollout_ended")}
     for started in _iterate_starts(run, trigger_times.ROLLOUT_STARTED):
-        yield _create_rollout("rollout", describe(started.versions, "starts"), started.start_s, ends.get(started.rollout))
+        yield _create_rollout("rollout", name_rollout(started.versions), started.start_s, ends.get(started.rollout))
     for rejected in _iterate_starts(run, trigger_times.ROLLOUT_REJECTED):
-        text = describe(rejected.versions, "is rejected")
-        yield _create_trigger(Effect.ROLLOUT, "rollout", text, rejected.start_s, rejected.start_s)
+        name = name_rollout(rejected.versions)
+        time_s = rejected.start_s
+        yield _create_trigger(
+            Effect.ROLLOUT, "rollout", name=name, text=f"{name}: rejected", start_s=time_s, end_s=time_s
+        )
 
 
 def _list_releases(run: Tables) -> Iterator[Trigger]:
@@ -176,20 +185,19 @@ def _list_releases(run: Tables) -> Iterator[Trigger]:
             if (ended.application, ended.version) == (started.application, started.version)
             and ended.time_s >= started.start_s
         )
-        text = f"a release of {started.application} {started.version} starts"
-        yield _create_rollout("release", text, started.start_s, next(own_ends, None))
+        name = f"release of {started.application} {started.version}"
+        yield _create_rollout("release", name, started.start_s, next(own_ends, None))
 
 
-def _create_rollout(kind: str, text: str, start_s: float, ended: SimpleNamespace | None) -> Trigger:
-    if ended is None:
-        return _create_trigger(Effect.ROLLOUT, kind, f"{text}, which {_UNFINISHED}", start_s, inf)
-    outcome = f"{ended.outcome.replace('-', ' ')} after {format_seconds(ended.time_s - start_s)}"
-    return _create_trigger(Effect.ROLLOUT, kind, f"{text}, which is {outcome}", start_s, ended.time_s)
+def _create_rollout(kind: str, name: str, start_s: float, ended: SimpleNamespace | None) -> Trigger:
+    outcome = "unfinished" if ended is None else ended.outcome.replace("-", " ")
+    end_s = inf if ended is None else ended.time_s
+    return _create_trigger(Effect.ROLLOUT, kind, name=name, text=f"{name}: {outcome}", start_s=start_s, end_s=end_s)
 
 
 def _list_crowds(run: Tables) -> Iterator[Trigger]:
     for crowd in _iterate_starts(run, trigger_times.CROWD):
         end_s = crowd.end_s if crowd.end_s <= run.duration_s else inf
-        length = "the rest of the run" if end_s == inf else format_seconds(end_s - crowd.start_s)
-        text = f'a crowd raises the load "{crowd.load}" to {crowd.factor:g} times its rate for {length}'
-        yield _create_trigger(Effect.CROWD, "crowd", text, crowd.start_s, end_s)
+        name = f"surge of {crowd.load}"
+        text = f"surge of {crowd.load} to {crowd.factor:g} times its request rate"
+        yield _create_trigger(Effect.CROWD, "crowd", name=name, text=text, start_s=crowd.start_s, end_s=end_s)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import measure_loads, withhold_copy_times
-from feitian_sim.experiments.answer.text import list_in_force
+from feitian_sim.experiments.answer.text import label_phases
 from feitian_sim.experiments.results.confinement import child, text_file
 from feitian_sim.experiments.results.reader import SEGMENT_COLUMNS, SEGMENTS_FILE
 from feitian_sim.experiments.runs.single_run import Done
@@ -36,7 +36,7 @@ def measure_segments(scenario: Scenario, done: Done) -> list[SegmentRow]:
     def find_own_requests(load: str) -> LoadRequests | None:
         return find_requests(done.facts, tables, load, scenario.used, timeline.cuts_s)
 
-    in_force = list_in_force(timeline)
+    labels = label_phases(timeline)
     return [
         {
             "run": done.record.run,
@@ -48,7 +48,7 @@ def measure_segments(scenario: Scenario, done: Done) -> list[SegmentRow]:
         }
         for load in measure_loads(scenario, tables, timeline, find_own_requests, shortfalls)
         if load.segments
-        for segment, text, stats in zip(timeline.segments, in_force, load.segments, strict=True)
+        for segment, text, stats in zip(timeline.segments, labels, load.segments, strict=True)
     ]
 
 

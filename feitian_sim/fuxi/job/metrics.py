@@ -39,6 +39,11 @@ def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, C
     return rows(columns, ok=ok, app=tuple(_submissions(tables)))
 
 
+def list_failure_reasons(tables: Tables) -> list[str]:
+    """Return the reason of each job that failed, in order of time."""
+    return [str(reason) for reason in _ended(tables, ok=False).get("reason", ())]
+
+
 def open_jobs(tables: Tables) -> dict[str, float]:
     """Return the submission time of each unfinished job, including jobs that no FuxiMaster has answered."""
     ended = dict.fromkeys(tables.column(_ENDED, "app").tolist())

@@ -272,7 +272,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "paused or cut off has not served it since that fault (fuxi.workers_isolated). Keys that no worker serves at the "
         "end of the run count with the time until then, also those that no worker ever served.",
         _pauses,
-        label="partition unavailability",
+        label="partition outage",
         category="duration",
         better="lower",
         headline=("max",),

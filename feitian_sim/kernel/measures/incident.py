@@ -53,12 +53,12 @@ CUTTING_EFFECTS = (
 class Trigger:
     """A fault with its targets, an operation, a rollout or a crowd."""
 
-    #: Its place in the order of time, from 1.
-    number: int
+    #: A short noun phrase, such as ``r3 power loss``. Several triggers may have the same.
+    name: str
     effect: Effect
     #: The kind in the scenario, such as ``machine-crash``.
     kind: str
-    #: A clause, such as ``machine r3/m2 crashes and is down for 60 s``.
+    #: A clause without times, such as ``machine r3/m2 crashes``.
     text: str
     start_s: float
     #: Equal to ``start_s`` for an instant; None if it had not ended when the run did.

@@ -265,7 +265,7 @@ METRICS: tuple[Metric, ...] = (
         "replica is missing while it is destroyed or corrupt, or its chunk server is down, paused or cut off from the "
         "masters. A lower bound if redundancy is not full at the end of the run, as after a loss of data.",
         time_at_risk_s,
-        label="time at risk",
+        label="time degraded",
         category="duration",
         better="lower",
         headline=True,
@@ -462,7 +462,7 @@ METRICS: tuple[Metric, ...] = (
         "Chunks that are missing one or more replicas, as pangu.time_at_risk_s defines it, at the end of the run "
         "(pangu.survival). Under a code, all chunks of data in the stripes that are missing a piece.",
         partial(Tables.last, kind="pangu.survival", column="under_replicated"),
-        label="under-replicated chunks",
+        label="chunks degraded",
         category="failure",
         better="lower",
     ),

@@ -24,7 +24,7 @@ def list_periods(tables: Tables) -> Iterator[Period]:
     dead_s = tables.column(ServerDead.kind, "time_s")
     states = (
         ("no master", Effect.LEADERLESS, np.array(failovers)),
-        ("replicas missing", Effect.AT_RISK, recovery.find_risk_periods_s(tables)),
+        ("chunks degraded", Effect.AT_RISK, recovery.find_risk_periods_s(tables)),
         ("server declared dead", Effect.DETECTION, np.column_stack([dead_s, dead_s])),
         ("repair delay", Effect.REPAIR_DELAY, recovery.find_delay_periods_s(tables)),
         ("repair", Effect.REPAIR, recovery.find_copy_periods_s(tables)),

@@ -62,7 +62,7 @@ class RunData:
 
     @cached_property
     def answer(self) -> Answer:
-        """The run's stored findings: incident timeline, workload results, bottlenecks and headline metrics."""
+        """The run's stored findings: the rows of its summary, its timeline and the results of its workloads."""
         return read_answer(self._summary, self.folder)
 
     @cached_property

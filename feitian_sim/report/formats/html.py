@@ -31,9 +31,7 @@ def format_page(report: Report, gallery: Gallery) -> str:
     """Return the content of report.html, which starts with the answer and the main figure."""
     sections = report.select(Priority.APPENDIX)
     answer_texts = [section for section in report.summary if isinstance(section, Text)]
-    from feitian_sim.report.figures.drawing.gallery import list_distinct  # It imports matplotlib, which is slow.
-
-    figures = [_describe_figure(drawing) for drawing in list_distinct(gallery.drawings)]
+    figures = [_describe_figure(drawing) for drawing in gallery.drawings]
     return fill_template(
         "page.html.j2",
         report=report,

@@ -8,7 +8,7 @@ from feitian_sim.report.model import Priority, Report
 
 
 def format_cell(report: Report, footer: str) -> str:
-    """Return the sections of the screen without shortening them, their diagnostics, and a line of small print."""
+    """Return the header and the sections of the screen, their diagnostics, and a line of small print."""
     sections = report.select(Priority.SHOWN)
     diagnostics = attach_diagnostics(report, sections)
     return fill_template("cell.html.j2", report=report, sections=sections, diagnostics=diagnostics, footer=footer)

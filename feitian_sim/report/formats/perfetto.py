@@ -123,10 +123,10 @@ def _faults(run: StoredRun) -> Iterator[_Slice]:
 
 
 def _states(run: StoredRun) -> Iterator[_Slice]:
-    """Yield the numbered triggers, and the periods of each system on a track for each state."""
+    """Yield the triggers, and the periods of each system on a track for each state."""
     timeline = read_timeline(run.tables)
     spans: list[tuple[str, str, Trigger | Period]] = [
-        *(("triggers", f"#{trigger.number} {trigger.text}", trigger) for trigger in timeline.triggers),
+        *(("triggers", trigger.text, trigger) for trigger in timeline.triggers),
         *((f"{period.system}: {period.state}", period.state, period) for period in timeline.periods),
     ]
     for track, name, span in spans:

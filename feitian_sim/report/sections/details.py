@@ -12,7 +12,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Priority, Row, Section, Table
-from feitian_sim.report.sections.outcomes import describe_outcome
+from feitian_sim.report.sections.summary import format_value_and_interval
 
 INTERVAL_LEGEND = "Values are means over the runs, with the 95 % confidence interval in parentheses."
 
@@ -47,10 +47,19 @@ def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> 
 
 def format_estimate(quantity: Quantity) -> str:
     """Format a value, followed by its confidence interval if the runs differ."""
-    if quantity.interval is None or quantity.interval[0] == quantity.interval[1]:
-        return format_quantity(quantity.value, quantity.unit)
-    value, low, high = format_row([quantity.value, *quantity.interval], quantity.unit)
-    return f"{value} ({low} or more)" if quantity.interval[1] is None else f"{value} ({low} to {high})"
+    value, interval = format_value_and_interval(quantity)
+    return f"{value} ({interval})" if interval else value
+
+
+def describe_outcome(rollout: RolloutHistory) -> str:
+    """Return how a rollout ended, as it follows "was"."""
+    if rollout.paused_s is not None:
+        outcome = f"paused at {format_seconds(rollout.paused_s)}"
+    elif rollout.ended_s is None:
+        outcome = "in progress at the end of the run"
+    else:
+        outcome = f"{rollout.outcome.replace('-', ' ')} after {format_seconds(rollout.ended_s - rollout.started_s)}"
+    return f"{outcome}, because of {rollout.reason}" if rollout.reason else outcome
 
 
 def _tabulate_conditions(data: RunData, run: Tables, run_count: int) -> Table:
@@ -86,7 +95,7 @@ def _tabulate_rollout(rollout: RolloutHistory, scope: str) -> Table:
         rows.append(Row((batches[0].role, batches[0].version, *counts, start, duration, _describe_gates(batches))))
     return Table(
         title=f"Rollout of {rollout.what}{scope}: {describe_outcome(rollout)}",
-        columns=("role", "version", "processes", "batches", "at", "took", "gates"),
+        columns=("role", "version", "processes", "batches", "start", "duration", "gates"),
         rows=rows,
         numeric=(2, 3, 4, 5),
         legend=f"{counted(rollout.machines_affected, 'machine')} ran a new version." if rollout.machines_affected else "",

@@ -1,63 +1,27 @@
-"""The jobs in the report of a run: a table of where their time went, and a sentence that sums it up."""
+"""The jobs in the report of a run: a table of where their time went."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
+from types import MappingProxyType
 
 from feitian_sim.experiments.results.job_times import PHASES, JobTimes, PartTimes
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.number_format import choose_scale, format_seconds
+from feitian_sim.kernel.number_format import choose_scale
 from feitian_sim.report.model import Priority, Row, Table
 
-_ACTIVITIES = {
-    "wait": "waiting",
-    "start": "starting processes",
-    "read": "reading",
-    "shuffle": "shuffling",
-    "compute": "computing",
-    "write": "writing",
-    "other": "on discarded attempts",
-}
 _DATA_PHASES = [PHASES.index(phase) for phase in ("read", "shuffle", "write")]
+_PHASE_LABELS = MappingProxyType({"start": "startup"})
 _METRICS = ("fuxi.job_completion_s.mean",)
-#: The sentence names the phases from this share of the time on.
-_MIN_NAMED_RATIO = 0.1
 #: With more rows, the screen has only the whole jobs, and the tasks are a detail.
 _MAX_ROWS = 12
-
-
-def summarize_jobs(groups: Sequence[JobTimes], scope: str) -> list[str]:
-    """Return a sentence on the successful jobs, if all are of one template and they took most of the jobs' time."""
-    if len({group.template for group in groups}) != 1 or groups[0].outcome != "succeeded":
-        return []
-    group = groups[0]
-    total_s = group.whole.total_s
-    if not total_s:
-        return []
-    shares = [
-        f"{100 * time_s / total_s:.0f} % {_ACTIVITIES[phase]}"
-        for time_s, phase in sorted(zip(group.whole.phases_s, PHASES, strict=True), reverse=True)
-        if time_s >= _MIN_NAMED_RATIO * total_s
-    ]
-    subject = "The mean successful job" if group.count > 1 else "The successful job" if groups[1:] else "The job"
-    return [f"{subject} took {format_seconds(total_s)}{scope}: {', '.join(shares)}."]
-
-
-def summarize_failures(groups: Sequence[JobTimes], scope: str) -> list[str]:
-    """Return a sentence if any job failed, or else if none finished."""
-    total = sum(group.count for group in groups)
-    if failed := sum(group.count for group in groups if group.outcome == "failed"):
-        return [f"{failed:,} of {total:,} jobs failed{scope}." if total > 1 else f"The job failed{scope}."]
-    if {group.outcome for group in groups} == {"unfinished"}:
-        return [f"None of {total:,} jobs finished{scope}." if total > 1 else f"The job did not finish{scope}."]
-    return []
 
 
 def describe_jobs(
     groups: Sequence[JobTimes], run: Tables, scope: str, priority: Priority, *, has_cache: bool
 ) -> Iterator[Table]:
-    """Yield the table of the jobs' times. If it is too long for a screen, one without the tasks comes first.
+    """Yield the table of the jobs' times. Above ``_MAX_ROWS``, one without the tasks comes first.
 
     ``has_cache``: whether the shuffle uses the page cache.
     """
@@ -83,19 +47,22 @@ def _tabulate(
             label = _label_group(group, groups) if part is group.whole else f"  {part.name}"
             times = [f"{time_s / factor:,.{decimals}f}" for time_s in (part.total_s, *part.phases_s[: len(phases)])]
             rows.append(Row([label, *times, _format_waves(part)] if has_tasks else [label, *times], _METRICS))
-    columns = ["", "total", *phases, "waves"] if has_tasks else ["", "total", *phases]
-    legend = ["Busy workers share each moment. Wait: none is busy."]
+    labels = [_PHASE_LABELS.get(phase, phase) for phase in phases]
+    columns = ["job or task", "total", *labels, "waves"] if has_tasks else ["job", "total", *labels]
+    legend = ["Elapsed time is split by what the busy workers were doing. Wait: no worker was busy."]
     if has_other:
-        legend.append("Other: failed, stopped or open attempts.")
+        legend.append("Other: failed, stopped or unfinished attempts.")
+    if has_tasks:
+        legend.append("Waves: task instances per worker.")
     if any(sum(part.total_s for part in group.parts) > group.whole.total_s + 1e-6 for group in groups) and has_tasks:
-        legend.append("Overlapping tasks count once.")
+        legend.append("Tasks overlap, so the job takes less than their sum.")
     if any(group.whole.phases_s[phase] for group in groups for phase in _DATA_PHASES):
         legend += _describe_disks(run)
     if has_cache and any(group.whole.phases_s[PHASES.index("shuffle")] for group in groups):
-        legend.append("Shuffle: from memory where it fits (fuxi.jobs.shuffle.page_cache).")
+        legend.append("The shuffle reads from memory where the data fits (fuxi.jobs.shuffle.page_cache).")
     mean = " per job" if any(group.count > 1 for group in groups) else ""
     return Table(
-        title=f"Where the time of {'jobs and tasks' if has_tasks else 'jobs'} went{scope}, in {unit}{mean}:",
+        title=f"Time spent by {'jobs and their tasks' if has_tasks else 'jobs'}{scope} ({unit}{mean})",
         columns=columns,
         rows=rows,
         numeric=range(1, len(columns)),

@@ -1,110 +1,56 @@
-"""The timeline in the report of a run: its triggers, the periods that its systems report, and their decisions."""
+"""The Timeline in the report of a run: its faults and operations, the periods of its systems, and their decisions."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from math import fsum
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from operator import attrgetter
+from types import MappingProxyType
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.text import get_system_name, get_system_title
-from feitian_sim.kernel.measures.incident import Period, Trigger
+from feitian_sim.kernel.measures.incident import Effect, Period, Trigger
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.kernel.number_format import counted, format_number, format_row, format_seconds
+from feitian_sim.kernel.number_format import format_row, format_seconds
 from feitian_sim.report.model import Priority, Row, Table
 
+#: More events of one kind share a row.
+_MAX_ROWS_OF_A_KIND = 10
+_SOURCES = MappingProxyType(
+    {Effect.FAULT: "Fault", Effect.OPERATION: "Operation", Effect.ROLLOUT: "Operation", Effect.CROWD: "Workload"}
+)
 
-def describe_timeline(answer: Answer, scope: str = "") -> list[Table]:
-    """Return the tables of the triggers, the periods and the decisions. ``scope`` is `` in run 0`` or empty."""
-    triggers = answer.timeline.triggers
-    lines = _count_triggers(triggers) if answer.has_many_segments else list(map(_describe_trigger, triggers))
-    title = f"What happened{scope}:" if scope else ""
-    return [
-        Table(title=title, columns=("",), rows=[Row([line]) for line in lines], is_indented=True),
-        _tabulate_periods(answer, title="" if triggers else title),
-        _tabulate_decisions(answer, scope),
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Event:
+    start_s: float
+    #: Zero for an instant, and a lower bound if the event had not ended when the run did.
+    duration_s: float
+    #: ``Fault``, ``Operation``, ``Workload``, or the name of a system.
+    source: str
+    text: str
+
+
+def tabulate_timeline(answer: Answer, scope: str = "") -> Table:
+    """Return the events of the first run in order of time. ``scope`` is `` in run 0`` or empty."""
+    events = [*_list_triggers(answer), *_list_periods(answer), *_list_decisions(answer)]
+    events.sort(key=attrgetter("start_s"))
+    starts = format_times([round(event.start_s, 3) for event in events])
+    rows = [
+        Row((start, format_seconds(event.duration_s) if event.duration_s else "", event.source, event.text))
+        for start, event in zip(starts, events, strict=True)
     ]
-
-
-def format_times(times_s: Sequence[float]) -> list[str]:
-    """Format a column of times in one unit, but for those below a second, which would force a small unit on all."""
-    texts = format_row([time_s if time_s >= 1 else None for time_s in times_s], "s")
-    return [text if time_s >= 1 else format_seconds(time_s) for text, time_s in zip(texts, times_s, strict=True)]
-
-
-def _describe_trigger(trigger: Trigger) -> str:
-    return f"#{trigger.number}  At {format_seconds(trigger.start_s)}, {trigger.text}."
-
-
-def _count_triggers(triggers: Sequence[Trigger]) -> list[str]:
-    by_kind: dict[str, list[Trigger]] = {}
-    for trigger in triggers:
-        by_kind.setdefault(trigger.kind, []).append(trigger)
-    return [
-        f"{kind}: {counted(len(own), 'time')}, {'first ' if own[1:] else ''}at {format_seconds(own[0].start_s)}."
-        for kind, own in by_kind.items()
-    ]
-
-
-def _tabulate_periods(answer: Answer, title: str) -> Table:
-    by_state: dict[tuple[str, str], list[Period]] = {}
-    # Of states that start together, that of the highest layer comes first.
-    top_down = reversed(answer.timeline.periods)
-    for period in sorted(top_down, key=lambda period: period.start_s):
-        by_state.setdefault((period.system, period.state), []).append(period)
-    totals_s = []
-    maxima_s = []
-    for periods in by_state.values():
-        lengths_s = [_measure_s(period.start_s, period.end_s, answer.duration_s) for period in periods]
-        bound = AtLeast if any(period.end_s is None for period in periods) else float
-        totals_s.append(bound(fsum(lengths_s)))
-        maxima_s.append(bound(max(lengths_s)))
-    columns = {
-        "first at": format_times([periods[0].start_s for periods in by_state.values()]),
-        "times": [format_number(len(periods)) for periods in by_state.values()],
-        "in all": _format_lengths(totals_s),
-        "longest": _format_lengths(maxima_s),
-    }
+    has_bounds = any(isinstance(event.duration_s, AtLeast) and event.duration_s for event in events)
     return Table(
-        title=title,
-        columns=["", *columns],
-        rows=[
-            Row([f"{get_system_name(system)}: {state}", *cells])
-            for (system, state), *cells in zip(by_state, *columns.values(), strict=True)
-        ],
-        numeric=range(1, len(columns) + 1),
-        is_indented=True,
-        is_continuation=bool(answer.timeline.triggers),
+        title=f"Timeline{scope}",
+        columns=("start", "duration", "source", "event"),
+        rows=rows,
+        numeric=(0, 1),
+        legend="> marks an event that had not ended when the run did." if has_bounds else "",
     )
 
 
-def _measure_s(start_s: float, end_s: float | None, duration_s: float) -> float:
-    return AtLeast(duration_s - start_s) if end_s is None else end_s - start_s
-
-
-def _format_lengths(lengths_s: Sequence[float]) -> list[str]:
-    """Format a column of durations. That of an instant is blank."""
-    return [text if length_s else "" for text, length_s in zip(format_times(lengths_s), lengths_s, strict=True)]
-
-
-def _tabulate_decisions(answer: Answer, scope: str) -> Table:
-    timed = [(decision.start_s, decision) for decision in answer.decisions if decision.start_s is not None]
-    timed.sort(key=lambda entry: entry[0])
-    columns = {"at": format_times([round(start_s, 3) for start_s, _ in timed])}
-    lengths_s = [_measure_s(start_s, decision.end_s, answer.duration_s) for start_s, decision in timed]
-    if any(lengths_s):
-        columns["for"] = _format_lengths(lengths_s)
-    return Table(
-        title=f"What the systems did{scope}:",
-        columns=[*columns, "system", "event"],
-        rows=[
-            Row([*times, get_system_title(decision.subsystem), decision.text])
-            for (_, decision), *times in zip(timed, *columns.values(), strict=True)
-        ],
-        numeric=range(len(columns)),
-    )
-
-
-def describe_other_decisions(answer: Answer, scope: str) -> Table:
+def tabulate_other_decisions(answer: Answer, scope: str) -> Table:
     """Return the decisions that are not in the timeline, such as the plans of queries."""
     decisions = [decision for decision in answer.decisions if decision.start_s is None]
     return Table(
@@ -113,3 +59,54 @@ def describe_other_decisions(answer: Answer, scope: str) -> Table:
         rows=[Row((get_system_title(decision.subsystem), decision.text)) for decision in decisions],
         priority=Priority.DETAIL,
     )
+
+
+def format_times(times_s: Sequence[float]) -> list[str]:
+    """Format a column of times in one unit, but for those below a second, which would force a small unit on all."""
+    texts = format_row([time_s if time_s >= 1 else None for time_s in times_s], "s")
+    return [text if time_s >= 1 else format_seconds(time_s) for text, time_s in zip(texts, times_s, strict=True)]
+
+
+def _list_triggers(answer: Answer) -> Iterator[_Event]:
+    by_kind: dict[str, list[Trigger]] = {}
+    for trigger in answer.timeline.triggers:
+        by_kind.setdefault(trigger.kind, []).append(trigger)
+    for kind, triggers in by_kind.items():
+        events = [
+            _create_event(answer, trigger.start_s, trigger.end_s, source=_SOURCES[trigger.effect], text=trigger.text)
+            for trigger in triggers
+        ]
+        yield from [_combine(events, kind)] if len(events) > _MAX_ROWS_OF_A_KIND else events
+
+
+def _list_periods(answer: Answer) -> Iterator[_Event]:
+    by_state: dict[tuple[str, str], list[Period]] = {}
+    for period in answer.timeline.periods:
+        by_state.setdefault((period.system, period.state), []).append(period)
+    for (system, state), periods in by_state.items():
+        source = get_system_name(system)
+        events = [_create_event(answer, period.start_s, period.end_s, source=source, text=state) for period in periods]
+        max_rows = 1 if periods[0].effect is Effect.DETECTION else _MAX_ROWS_OF_A_KIND
+        yield from [_combine(events, state)] if len(events) > max_rows else events
+
+
+def _list_decisions(answer: Answer) -> Iterator[_Event]:
+    for decision in answer.decisions:
+        if decision.start_s is not None:
+            source = get_system_name(decision.subsystem)
+            yield _create_event(answer, decision.start_s, decision.end_s, source=source, text=decision.text)
+
+
+def _create_event(answer: Answer, start_s: float, end_s: float | None, *, source: str, text: str) -> _Event:
+    duration_s = AtLeast(answer.duration_s - start_s) if end_s is None else end_s - start_s
+    return _Event(start_s=start_s, duration_s=duration_s, source=source, text=text)
+
+
+def _combine(events: Sequence[_Event], kind: str) -> _Event:
+    """Return one event with the first start, the count and the longest duration. Events may overlap, so it has no sum."""
+    text = f"{kind}, {len(events):,} times"
+    if longest_s := max(event.duration_s for event in events):
+        text += f", longest {format_seconds(longest_s)}"
+    if open_count := sum(isinstance(event.duration_s, AtLeast) for event in events):
+        text += f", {open_count:,} not ended when the run did"
+    return replace(min(events, key=attrgetter("start_s")), duration_s=0.0, text=text)

@@ -30,7 +30,7 @@ def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
     for shortfall in read_shortfalls(tables):
         withheld = shortfall.metrics.split()
         if shortfall.load:
-            withheld.insert(0, f"the statistics of the load {shortfall.load}")
+            withheld.insert(0, f"the statistics of the workload {shortfall.load}")
         yield Diagnostic(
             code="shortfall",
             severity=Severity.WITHHELD,
@@ -52,7 +52,7 @@ def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> 
         recovery = None if requests is None else recovery_of(requests)
         if recovery is not None and not recovery.has_recovered:
             message = (
-                f"load {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "
+                f"workload {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "
                 f"end, compared with {format_number(recovery.before_per_s)} before the incident"
             )
             yield create_degraded("load-not-recovered", message, subject=name)

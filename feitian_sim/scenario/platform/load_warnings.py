@@ -54,13 +54,15 @@ def load_warnings(
         if getattr(load, "kind", "") not in disruptive and not is_controller(load) and start_s < tables.duration_s:
             errors = _errors(load, name, kinds, tables)
             if errors is not None and (reason := _reason(load, name, errors, tables)):
-                yield create_warning("load-completed-nothing", f"load {name} completed nothing: {reason}", subject=name)
+                yield create_warning(
+                    "load-completed-nothing", f"workload {name} completed nothing: {reason}", subject=name
+                )
         yield from _warn_of_missed_curve(load, name, tables)
         late = int(tables.total("workloads.mix_dropped", "rows", load=name, reason=AFTER_THE_END))
         if late and late > _LATE_SHARE * tables.lookup("workloads.mix_read", "load", "rows")[name]:
             yield create_warning(
                 "trace-after-the-end",
-                f"load {name}: {late:,} rows, nearly all of its trace, come {AFTER_THE_END}: raise duration, "
+                f"workload {name}: {late:,} rows, nearly all of its trace, come {AFTER_THE_END}: raise duration, "
                 "choose a part with window or limit, or check that the earliest timestamp is right",
                 subject=name,
             )
@@ -72,7 +74,7 @@ def load_warnings(
                 )
                 yield create_warning(
                     "arrivals-dropped",
-                    f"load {name} dropped {count:,} of its arrivals because {own['reason'][at_limit][0]}, so its "
+                    f"workload {name} dropped {count:,} of its arrivals because {own['reason'][at_limit][0]}, so its "
                     f"latencies are too low: {remedy}",
                     subject=name,
                 )
@@ -81,7 +83,7 @@ def load_warnings(
                 remedy = ": raise its warm" if early[-1] == FILES_NOT_READY else ""
                 yield create_warning(
                     "arrivals-too-early",
-                    f"load {name} dropped {len(early):,} of its arrivals because {early[-1]}{remedy}",
+                    f"workload {name} dropped {len(early):,} of its arrivals because {early[-1]}{remedy}",
                     subject=name,
                 )
 
@@ -101,8 +103,8 @@ def _warn_of_missed_curve(load: Any, name: str, tables: Tables) -> Iterator[Diag
     if missed := [key for key, time_ns in due_ns.items() if time_ns < round(started_s * SECOND)]:
         yield create_warning(
             "load-started-late",
-            f"load {name} started only at {format_seconds(started_s)}, when it and its service were ready, and so missed "
-            f"all or part of {', '.join(missed)}: raise at, which counts from the start of the run",
+            f"workload {name} started only at {format_seconds(started_s)}, when it and its service were ready, and so "
+            f"missed all or part of {', '.join(missed)}: raise at, which counts from the start of the run",
             subject=name,
         )
 

@@ -92,7 +92,7 @@ METRICS: tuple[Metric, ...] = (
         "the end of the run. One that failed by the platform's fault or was dropped counts as open, and as at least as "
         "slow as the slowest that succeeded.",
         _measured(_latency),
-        label="ODPS statement time",
+        label="ODPS query time",
         category="duration",
         better="lower",
         headline=("p95",),

@@ -125,7 +125,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Longest time after the warm-up from a request until the next answer to any request of its load (oss.operation).",
         _measured(LoadRequests.longest_pause_s),
-        label="OSS longest total outage",
+        label="longest OSS stall",
         category="duration",
         better="lower",
     ),

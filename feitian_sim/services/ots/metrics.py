@@ -53,4 +53,4 @@ def list_periods(tables: Tables) -> list[Period]:
     if not services:
         return []
     pauses = [(pause.start_s, pause.end_s) for pause in list_pauses(tables) if pause.service in services]
-    return join_periods("ots", "partitions unloaded", Effect.OUTAGE, pauses)
+    return join_periods("ots", "partitions unavailable", Effect.OUTAGE, pauses)

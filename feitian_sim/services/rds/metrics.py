@@ -230,7 +230,7 @@ METRICS: tuple[Metric, ...] = (
         "Longest time without a commit while clients of a database waited for a transaction, after the warm-up "
         "(rds.commit_answered, rds.transaction). If nothing had committed since, it is a lower bound.",
         _longest_pause,
-        label="longest RDS commit pause",
+        label="longest RDS commit stall",
         category="duration",
         better="lower",
         headline=True,

@@ -114,7 +114,7 @@ def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
     load = ReadLoad(kind="read", name="web", clients=1)
     assert list(load_warnings([load], (), facts, request_tables())) == []
     assert list(map(str, load_warnings([load], (), facts, request_tables(BINS[4:5])))) == [
-        "load web completed nothing: 400 requests failed; the commonest error (400 times): timeout"
+        "workload web completed nothing: 400 requests failed; the commonest error (400 times): timeout"
     ]
 
 

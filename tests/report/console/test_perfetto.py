@@ -62,7 +62,10 @@ def test_the_trace_cpu_counts_the_same(copy: Path, browser: Any, capsys: pytest.
     )
     (first, second) = query(f"{lives} ORDER BY ts")
     assert (first, second[1]) == ((0, 12_000_000_000), -1)
-    assert query("SELECT dur FROM slice WHERE name LIKE 'switch-loss%' ORDER BY ts") == [(5_000_000_000,), (-1,)]
+    assert query("SELECT dur FROM slice WHERE category = 'fault' AND name LIKE 'switch-loss%' ORDER BY ts") == [
+        (5_000_000_000,),
+        (-1,),
+    ]
 
 
 @pytest.mark.slow

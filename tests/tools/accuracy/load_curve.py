@@ -214,7 +214,7 @@ def _compare_counts(run: Run, load: Any, name: str, requests: _Requests) -> str:
     spikes_s = [(crowd.at / SECOND, crowd.end_ns / SECOND) for crowd in getattr(load, "crowds", ())]
     edges_s = [*np.linspace(from_s, end_s, _GRID_SPANS + 1), *np.ravel(spikes_s)]
     spans_s = list(combinations(sorted(edge_s for edge_s in edges_s if from_s <= edge_s <= end_s), 2))
-    if not any(warning.startswith(f"load {name} started") for warning in run.result.warnings):
+    if not any(warning.startswith(f"workload {name} started") for warning in run.result.warnings):
         spans_s += [span_s for span_s in spikes_s if load.start / SECOND <= span_s[0] and span_s[1] <= end_s]
 
     times_s, step_s = np.linspace(0, end_s, _INTEGRATION_STEPS, retstep=True)

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.sections.workloads import Cells, format_segments, format_totals
+from feitian_sim.report.sections.workloads import format_phases, format_total
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.plotted import collect_answer
@@ -155,8 +155,8 @@ def _bound_percentile(selection: Selection, share: float) -> tuple[float, float]
 
 def _check_values(where: str, cells: dict[str, str], selection: Selection) -> Iterator[Finding]:
     low, high = (_count([request for request in part if request.has_failed]) for part in selection)
-    yield from _compare(f"the error count {where}", parse_quantity(cells["errors"]), low, high)
-    if share := cells["errors"].partition("(")[2]:
+    yield from _compare(f"the error count {where}", parse_quantity(cells["failed"]), low, high)
+    if share := cells["failed"].partition("(")[2]:
         ended = _count([request for request in selection.certain if request.until_s < math.inf])
         limits = low / max(_count(selection.possible), 1), high / max(ended, 1)
         yield from _compare(f"the error rate {where}", parse_quantity(share), *limits)
@@ -182,13 +182,8 @@ def _check_rate(where: str, printed: str, tables: Tables, requests: list[Request
     yield from _compare(f"the rate {where}", parse_quantity(printed), low, high)
 
 
-def _read_column(cells: Cells, index: int) -> dict[str, str]:
-    """A table without a row of errors says that there were none."""
-    return {"errors": "0", "rate": ""} | {name: texts[index] for name, texts in cells._asdict().items() if texts}
-
-
 def _check_totals(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
-    cells = _read_column(format_totals([load]), 0)
+    cells = format_total(answer, load)._asdict()
     from_s = answer.timeline.segments[0].start_s
     selection = Selection(
         certain=[request for request in requests if request.from_s >= from_s],
@@ -197,15 +192,13 @@ def _check_totals(tables: Tables, answer: Answer, load: LoadResult, requests: li
     yield from _check_values("in the table", cells, selection)
     if _count(selection.possible) > 1:
         yield from _check_rate("in the table", cells["rate"], tables, requests, [(from_s, tables.duration_s)])
-    elif "p99" in cells:
-        yield "a single request has percentiles", str(cells)
 
 
 def _check_segments(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
-    table = format_segments(answer, load)
+    table = format_phases(answer, load)
     for index, segment in enumerate(answer.timeline.segments):
         if load.segments[index] is not None:
-            cells = _read_column(table, index)
+            cells = table[index]._asdict()
             span = segment.start_s, segment.end_s
             yield from _check_values("of a segment", cells, _select_started(answer, requests, *span))
             yield from _check_rate("of a segment", cells["rate"], tables, requests, [span])

@@ -1,6 +1,6 @@
-"""Draws the shared parts of time-series figures: the time axis, the numbered triggers and the cuts.
+"""Draws the shared parts of time-series figures: the time axis, the triggers and the cuts.
 
-A trigger is a line with its number above the top panel, and is shaded until it ends. Overlapping shades would mix
+A trigger is a line, and is shaded until it ends. Overlapping shades would mix
 into colours that no legend has, so triggers that overlap are bars above the top panel. Any other cut is a dotted
 line. In a run with many segments, triggers are only ticks above the top panel, in a row for each frequent kind.
 """
@@ -39,8 +39,6 @@ from feitian_sim.report.figures.drawing.units import Scale, run_time
 
 #: Maximum number of kinds of triggers with their own row in the legend.
 _NAMED_KINDS = 5
-#: Numbers of triggers that are closer than this share of the axis are written as one label.
-_CROWDED = 0.09
 _TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
 _BAR_COLOURS = (ORANGE, GREEN, PURPLE, BLUE, VERMILLION)
 _CUT = "a state starts or ends"
@@ -128,7 +126,7 @@ def draw_marks(builder: FigureBuilder, timeline: Timeline, from_s: float, until_
     ]
     for trigger in triggers:
         end_s = until_s if trigger.end_s is None else min(trigger.end_s, until_s)
-        builder.note_span(f"#{trigger.number} {trigger.kind}", trigger.start_s, end_s)
+        builder.note_span(trigger.kind, trigger.start_s, end_s)
     if len(timeline.segments) > MAX_SEGMENTS:
         _draw_ticks(builder, triggers)
         return
@@ -136,59 +134,27 @@ def draw_marks(builder: FigureBuilder, timeline: Timeline, from_s: float, until_
     for trigger in triggers:
         groups.setdefault(trigger.kind + ", to the end" * (trigger.end_s is None), []).append(trigger)
     windows_s = {
-        trigger.number: (trigger.start_s, min(trigger.end_s, until_s))
+        trigger: (trigger.start_s, min(trigger.end_s, until_s))
         for trigger in triggers
         if trigger.end_s is not None and trigger.end_s > trigger.start_s
     }
     has_overlap = any(later[0] < earlier[1] for earlier, later in pairwise(sorted(windows_s.values())))
-    for index, (kind, alike) in enumerate(groups.items()):
-        label = f"{_format_numbers(alike)} {kind}"
+    for index, (label, alike) in enumerate(groups.items()):
         for trigger in alike:
             _draw_cut(builder, trigger.start_s, SOLID)
-        own_windows_s = [windows_s[trigger.number] for trigger in alike if trigger.number in windows_s]
+        own_windows_s = [windows_s[trigger] for trigger in alike if trigger in windows_s]
         if has_overlap:
             _draw_bars(builder, label, own_windows_s, _BAR_COLOURS[index % len(_BAR_COLOURS)])
         else:
             for start_s, end_s in own_windows_s:
                 _shade(builder, label, start_s, end_s, WINDOW_FILLS[index % len(WINDOW_FILLS)])
         builder.mark(label, Line2D([], [], color=MARK_GREY, linewidth=0.5))
-    _write_numbers(builder, triggers, _CROWDED * (until_s - from_s))
     of_triggers_s = {time_s for trigger in timeline.triggers for time_s in (trigger.start_s, trigger.end_s)}
     for time_s in timeline.cuts_s[1:]:
         if from_s <= time_s <= until_s and time_s not in of_triggers_s:
             _draw_cut(builder, time_s, DOTTED)
             builder.mark(_CUT, Line2D([], [], color=MARK_GREY, linewidth=0.5, linestyle=DOTTED))
             builder.note_span("cut", time_s, time_s)
-
-
-def _format_numbers(triggers: Sequence[Trigger]) -> str:
-    """Return ``#1, 3`` or, for more than two consecutive numbers, ``#1-4``."""
-    numbers = [trigger.number for trigger in triggers]
-    if 2 < len(numbers) == numbers[-1] - numbers[0] + 1:
-        return f"#{numbers[0]}\N{EN DASH}{numbers[-1]}"
-    return "#" + ", ".join(map(str, numbers))
-
-
-def _write_numbers(builder: FigureBuilder, triggers: Sequence[Trigger], min_distance_s: float) -> None:
-    groups: list[list[Trigger]] = []
-    for trigger in triggers:
-        if not groups or trigger.start_s - groups[-1][0].start_s >= min_distance_s:
-            groups.append([])
-        groups[-1].append(trigger)
-    top = builder.panels[0]
-    for group in groups:
-        top.axes.annotate(
-            _format_numbers(group),
-            (group[0].start_s / top.x_scale.factor, 1.0),
-            xycoords=top.axes.get_xaxis_transform(),
-            xytext=(0, 2 + MARK_ROW_POINTS * builder.mark_rows),
-            textcoords="offset points",
-            ha="center",
-            fontsize=6.5,
-            annotation_clip=False,
-        )
-    # A line of text is as high as two rows of ticks.
-    builder.mark_rows += 2 * bool(groups)
 
 
 def _draw_cut(builder: FigureBuilder, time_s: float, dash: Dash) -> None:

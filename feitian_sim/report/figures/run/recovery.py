@@ -53,9 +53,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             repair_panel(builder, data)
         for load, curves in loads.items():
             draw_step_panel(builder, variants, load, curves)
-    caption = "Bars: the states of the systems in run 0; dark ones divide the table of each load."
-    caption += " Below: what misses replicas or pieces, and the bytes that repairs wrote per second." * has_repair
-    caption += " Throughput: answers per second; for a load of Pangu, the bytes that it moved." * bool(loads)
+    caption = "Bars: the states of the systems in run 0; dark ones start a new phase."
+    caption += " Below: degraded data, and the bytes that repairs wrote per second." * has_repair
+    caption += " Throughput: requests per second; for a Pangu workload, the bytes that it moved." * bool(loads)
     return finish_over_time(builder, variants, "recovery", "Recovery", caption + variants.describe_runs())
 
 

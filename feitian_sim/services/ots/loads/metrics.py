@@ -54,7 +54,7 @@ YCSB_METRICS: tuple[Metric, ...] = (
         "Longest time after the warm-up from the start of an operation until the next success of any operation of its "
         "ycsb load (ots.operation).",
         _measured(LoadRequests.longest_pause_s),
-        label="OTS longest total outage",
+        label="longest OTS stall",
         category="duration",
         better="lower",
     ),

@@ -1,0 +1,37 @@
+"""The Expectations in the report of a run: a violated invariant, or each expectation with its mark and its value."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from feitian_sim.experiments.answer.text import found_text
+from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.report.model import Cell, Mark, Row, Table, Text
+
+
+def describe_violation(violation: str) -> Text:
+    """Return the section that replaces the expectations if an invariant was violated."""
+    sentences = [
+        f"An invariant was violated: {violation}.",
+        "The results end there, and no expectation was evaluated.",
+    ]
+    return Text(title="Expectations", sentences=sentences, verdict="FAILED", is_summary=True)
+
+
+def tabulate_expectations(verdicts: Sequence[Verdict], run_count: int) -> Table:
+    """Return a row for each expectation, in the order of the scenario."""
+    passed_count = sum(verdict.held for verdict in verdicts)
+    scope = f" in all {run_count:,} runs" if run_count > 1 else ""
+    has_means = run_count > 1 and passed_count > 0
+    return Table(
+        title=f"Expectations: {passed_count} of {len(verdicts)} passed{scope}",
+        columns=("", "", ""),
+        rows=[Row((_mark(verdict), verdict.text, found_text(verdict)), [verdict.metric]) for verdict in verdicts],
+        legend="The value of an expectation that passed is the mean over the runs." if has_means else "",
+    )
+
+
+def _mark(verdict: Verdict) -> Cell:
+    if verdict.held:
+        return Cell("ok")
+    return Cell("failed" if verdict.runs_failed else "undecided", Mark.FAILING)

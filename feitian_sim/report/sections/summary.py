@@ -1,0 +1,58 @@
+"""The header and the Summary in the report of a run."""
+
+from __future__ import annotations
+
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
+from feitian_sim.report.data.run_data import Quantity, RunData
+from feitian_sim.report.model import Row, Table
+
+NOT_MEASURED = "nothing to measure"
+
+
+def describe_conditions(answer: Answer, *, seed: int, run_count: int) -> str:
+    """Return what was simulated, such as ``5 racks x 4 machines, 200 s, seed 42, explicit model``."""
+    duration = format_seconds(answer.duration_s)
+    if answer.warmup_s:
+        duration += f" including {format_seconds(answer.warmup_s)} of warm-up"
+    parts = [answer.cluster, duration, f"seed {seed}"]
+    if run_count > 1:
+        parts.append(f"{run_count:,} runs")
+    parts.append("batched model (no messages or Paxos)" if answer.is_batched else "explicit model")
+    if answer.sampled_loads:
+        parts.append("request counts are estimates")
+    return ", ".join(filter(None, parts))
+
+
+def tabulate_summary(data: RunData) -> Table:
+    """Return a row for each value of the summary: its system, its label, its value and, over runs, its interval.
+
+    Only the first row of a system names the system.
+    """
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
+    has_intervals = any(quantity.runs > 1 for quantity in data.quantities)
+    rows = []
+    previous_group = ""
+    for entry in data.answer.summary:
+        quantity = quantities.get(entry.name)
+        value, interval = format_value_and_interval(quantity) if quantity else (NOT_MEASURED, "")
+        cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
+        rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))
+        previous_group = entry.group
+    has_bounds = any(str(row.cells[2]).startswith(">") for row in rows)
+    return Table(
+        title="Summary",
+        columns=("", "", "mean", "95 % confidence interval") if has_intervals else ("", "", ""),
+        rows=rows,
+        numeric=(2, 3) if has_intervals else (2,),
+        legend="> marks a lower bound: what it measures had not ended when the run did." if has_bounds else "",
+        is_summary=True,
+    )
+
+
+def format_value_and_interval(quantity: Quantity) -> tuple[str, str]:
+    """Format a value and its confidence interval in one unit. The interval is empty unless the runs differ."""
+    if quantity.interval is None or quantity.interval[0] == quantity.interval[1]:
+        return format_quantity(quantity.value, quantity.unit), ""
+    value, low, high = format_row([quantity.value, *quantity.interval], quantity.unit)
+    return value, f"{low} or more" if quantity.interval[1] is None else f"{low} to {high}"
