@@ -128,11 +128,13 @@ def _list_faults(run: Tables, descriptions: Mapping[str, str], faults: Sequence[
     for window in fault_windows(run, inf):
         injections[window.fault, window.kind, window.start_s].append(window)
     for (name, kind, start_s), windows in injections.items():
-        text = _describe(kind, [descriptions.get(window.target, window.target) for window in windows])
+        # A fault that acts on its targets together records them as one list.
+        targets = [target for window in windows for target in window.target.split(",")]
+        text = _describe(kind, [descriptions.get(target, target) for target in targets])
         end_s = max(window.end_s for window in windows)
         if details.get(name):
             text += f" ({', '.join(details[name])})"
-        short_name = _name(kind, [window.target for window in windows])
+        short_name = _name(kind, targets)
         yield _create_trigger(Effect.FAULT, kind, name=short_name, text=text, start_s=start_s, end_s=end_s)
 
 

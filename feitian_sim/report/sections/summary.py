@@ -39,7 +39,7 @@ def tabulate_summary(data: RunData) -> Table:
         cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
         rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))
         previous_group = entry.group
-    has_bounds = any(str(row.cells[2]).startswith(">") for row in rows)
+    has_bounds = any(str(row.cells[2]).startswith((">", "≥")) for row in rows)
     return Table(
         title="Summary",
         columns=("", "", "mean", "95 % confidence interval") if has_intervals else ("", "", ""),
