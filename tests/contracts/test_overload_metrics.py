@@ -162,7 +162,7 @@ def test_the_summary_starts_with_a_missing_recovery(
     invoke(["run", str(STORM), *settings, "--no-figures", "-q", "-o", str(tmp_path)])
     lines = capsys.readouterr().out.splitlines()
     assert ("workload readers never recovered" in " ".join(lines[:6])) != recovers
-    assert any("goodput_recovery_s" in line and (">" in line) != recovers for line in lines)
+    assert any("goodput recovery time" in line and (">" in line) != recovers for line in lines)
 
 
 def test_rates_cover_the_time_in_which_the_loads_were_active() -> None:

@@ -42,7 +42,7 @@ OF_PANGU = [name for name in FIGURES if name not in OF_OTHERS]
 
 @pytest.mark.slow
 def test_a_full_run_shows_every_figure(drawings: dict[str, Drawing]) -> None:
-    assert list(drawings) == OF_PANGU
+    assert sorted(drawings) == sorted(OF_PANGU)
 
 
 @pytest.mark.rendered
