@@ -93,7 +93,7 @@ def test_resources_are_shares_of_what_there_is(drawings: dict[str, Drawing]) -> 
     shown = rows(drawings["resources"], "memory")
     last = {label: values[-1][1] for label, values in shown.items()}
     assert last["granted"] == pytest.approx(0.97, abs=1e-6)
-    assert last["requested"] > last["granted"] > last["held by applications"] > last["used by processes"]
+    assert last["requested"] > last["granted"] > last["held by applications"] > last["used by jobs"]
     assert not rows(drawings["resources"], "storage")
 
 
