@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -21,9 +22,11 @@ from feitian_sim.experiments.answer.text import describe_cluster
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.fuxi.job.metrics import list_failure_reasons
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import Loaded
@@ -60,6 +63,9 @@ class Answer:
     shares_layout: bool = False
     #: The names of the values for which the statistics of the loads stand.
     load_metrics: tuple[str, ...] = ()
+    #: The jobs that failed in the first run, and their commonest reasons as a phrase.
+    failed_job_count: int = 0
+    job_failure_reasons: str = ""
     #: The number of the run that violated an invariant; None if none did, or only the baseline.
     violated_run: int | None = None
     #: What the subsystems decided in the first run.
@@ -127,6 +133,7 @@ def answer_of(
     if len(timeline.segments) > MAX_SEGMENTS:
         loads = tuple(replace(load, segments=()) for load in loads)
     summary = select_summary([(loaded, values)], value_names(scenario.shown_metrics, loaded.metrics))
+    job_failures = Counter(list_failure_reasons(tables))
     return Answer(
         question=" ".join((scenario.question or "").split()),
         timeline=timeline,
@@ -138,6 +145,8 @@ def answer_of(
         fill_ratio=values.get(_FILL),
         shares_layout=scenario.shares_layout and scenario.runs > 1,
         load_metrics=tuple(name for name in list_load_values(scenario, ("p50", "p99", "max")) if name in values),
+        failed_job_count=job_failures.total(),
+        job_failure_reasons=format_list(reason for reason, _ in job_failures.most_common()),
         decisions=collect_decisions(tables, scenario.used),
         warmup_s=tables.warmup_s,
         duration_s=tables.duration_s,

@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Mapping
 from math import ceil
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.results.rollout_history import rollouts_of
-from feitian_sim.fuxi.job.metrics import list_failure_reasons
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_warning
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import counted, format_number
 from feitian_sim.report.sections.details import describe_outcome
 from feitian_sim.report.sections.workloads import format_count
@@ -27,7 +24,9 @@ def list_warnings(answer: Answer, run: Tables, values: Mapping[str, float], scop
     if misplaced_count := values.get("pangu.misplaced_chunks_count"):
         chunks = counted(ceil(misplaced_count), "chunk") + (" on average" if scope else "")
         yield create_warning("placement-broken", f"at the end, the placement rule is still broken for {chunks}")
-    yield from _warn_of_failed_jobs(run, scope)
+    if answer.failed_job_count:
+        jobs = counted(answer.failed_job_count, "job")
+        yield create_warning("jobs-failed", f"{jobs} failed{scope}: {answer.job_failure_reasons}")
     for rollout in rollouts_of(run):
         if rollout.paused_s is not None:
             message = f"the rollout of {rollout.what}{scope} was {describe_outcome(rollout)}"
@@ -48,9 +47,3 @@ def _warn_of_backlogs(answer: Answer, scope: str) -> Iterator[Diagnostic]:
                 f"{load.noun}s arrive per second, and {unfinished} were unfinished at the end"
             )
             yield create_warning("not-keeping-up", message, subject=load.name)
-
-
-def _warn_of_failed_jobs(run: Tables, scope: str) -> Iterator[Diagnostic]:
-    if reasons := Counter(list_failure_reasons(run)):
-        causes = format_list(reason for reason, _ in reasons.most_common())
-        yield create_warning("jobs-failed", f"{counted(reasons.total(), 'job')} failed{scope}: {causes}")
