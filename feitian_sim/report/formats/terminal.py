@@ -20,7 +20,9 @@ WIDTH = 100
 #: The width of the column of labels, such as ``Warning``.
 _MARGIN = 10
 _INDENT = 2
+#: The space between two columns, and the narrower space in a table that would otherwise wrap.
 _GAP = 3
+_NARROW_GAP = 2
 #: A column of text is wrapped to no less than this. Then the table is split.
 _MIN_TEXT_WIDTH = 20
 #: Labels that are kept whole are still wrapped beyond this.
@@ -164,20 +166,20 @@ def _split_columns(table: Table, width: int) -> list[list[int]]:
     min_widths = [_measure_column(table, column)[0] for column in range(len(table.columns))]
     parts = [[0]]
     for column in range(1, len(table.columns)):
-        used = sum(min_widths[earlier] + _GAP for earlier in parts[-1])
+        used = sum(min_widths[earlier] + _NARROW_GAP for earlier in parts[-1])
         if len(parts[-1]) > 1 and used + min_widths[column] > width:
             parts.append([0])
         parts[-1].append(column)
     return parts
 
 
-def _fit_widths(table: Table, columns: Sequence[int], width: int) -> list[int]:
+def _fit_widths(table: Table, columns: Sequence[int], width: int, gap: int) -> list[int]:
     """Return the width of each column. The headers of numbers are wrapped before any text, which costs fewer lines."""
     min_widths = {}
     widths = {}
     for column in columns:
         min_widths[column], widths[column] = _measure_column(table, column)
-    for _ in range(sum(widths.values()) + _GAP * (len(columns) - 1) - width):
+    for _ in range(sum(widths.values()) + gap * (len(columns) - 1) - width):
         if shrinkable := [column for column in columns if widths[column] > min_widths[column]]:
             widths[max(shrinkable, key=lambda column: (column in table.numeric, widths[column]))] -= 1
         else:
@@ -187,11 +189,13 @@ def _fit_widths(table: Table, columns: Sequence[int], width: int) -> list[int]:
 
 def _format_columns(table: Table, columns: Sequence[int], width: int) -> list[RichText]:
     """Return the lines of some columns of a table. A heading may be wider than the first column."""
-    widths = dict(zip(columns, _fit_widths(table, columns, width), strict=True))
+    unwrapped_width = sum(_measure_column(table, column)[1] + _GAP for column in columns) - _GAP
+    gap = _GAP if unwrapped_width <= width else _NARROW_GAP
+    widths = dict(zip(columns, _fit_widths(table, columns, width, gap), strict=True))
     lines = []
     if any(table.columns):
         header = [RichText.styled(text.translate(ESCAPES), "bold") for text in table.columns]
-        lines += _format_row(table, header, widths, indent=0, is_header=True)
+        lines += _format_row(table, header, widths, gap=gap, indent=0, is_header=True)
     indent = 0
     for row in table.rows:
         if isinstance(row, Heading):
@@ -199,12 +203,12 @@ def _format_columns(table: Table, columns: Sequence[int], width: int) -> list[Ri
             indent = _INDENT
         else:
             cells = [RichText.styled(str(cell).translate(ESCAPES), _STYLES[cell.mark]) for cell in row.list_cells()]
-            lines += _format_row(table, cells, widths, indent=indent, is_header=False)
+            lines += _format_row(table, cells, widths, gap=gap, indent=indent, is_header=False)
     return lines
 
 
 def _format_row(
-    table: Table, cells: Sequence[RichText], widths: Mapping[int, int], *, indent: int, is_header: bool
+    table: Table, cells: Sequence[RichText], widths: Mapping[int, int], *, gap: int, indent: int, is_header: bool
 ) -> list[RichText]:
     """Return the lines of one row. ``widths`` selects the columns. A wrapped header is aligned at the bottom."""
     console = _create_console(WIDTH)
@@ -219,6 +223,6 @@ def _format_row(
         for line, part in zip(lines, [*blanks, *parts] if is_header else [*parts, *blanks], strict=True):
             part.rstrip()
             part.align("right" if column in table.numeric else "left", widths[column] - (0 if column else indent))
-            line.append(" " * (_GAP if column else indent))
+            line.append(" " * (gap if column else indent))
             line.append(part)
     return lines
