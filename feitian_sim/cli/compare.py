@@ -48,8 +48,8 @@ def compare_command(
 ) -> ExitCode:
     """Run every variant of FILE under the same failures and the same load, and compare them; or compare results DIR DIR.
 
-    It prints lost data and unfinished repairs, the best variant if the scenario has expectations or with --objective,
-    and a table. Each cell has the mean over runs, 5 by default. ~ marks a difference from the baseline that is within
+    It prints a table with a column for each variant, and chooses a variant if the scenario has expectations or with
+    --objective. Each cell has the mean over runs, 5 by default. ~ marks a difference from the baseline that is within
     chance. --all adds intervals and differences. `feitian explain METRIC` explains a number.
 
     For the capacity, cost and risks of storage designs, use `feitian assess`.
@@ -91,19 +91,17 @@ def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: s
         compare_results(paths, baseline), selected=given["metrics"], objective=resolve_objective(objective)
     )
     diagnostics = []
-    run_folders: list[Path] = []
     for label, results in zip(comparison.labels, map(Results, paths), strict=True):
         for diagnostic in results.diagnostics:
             prefix = "" if diagnostic.severity is Severity.NOTE else f"with {label}: "
             diagnostics.append(replace(diagnostic, message=prefix + diagnostic.message))
-        run_folders += results.run_folders
     document = build_document(comparison, definitions_of(tuple(library())), only_goals=not given["as_json"])
     if given["as_json"]:
         for diagnostic in sort_diagnostics(diagnostics):
             print_message(f"{diagnostic.severity}: {diagnostic}")
         print_json(document)
     else:
-        report = replace(describe_comparison(document, run_folders), diagnostics=sort_diagnostics(diagnostics))
+        report = replace(describe_comparison(document), diagnostics=sort_diagnostics(diagnostics))
         print_report(report, everything=given["everything"])
 
 

@@ -1,23 +1,12 @@
-"""Goals: the metric values that a comparison shows, in order of importance.
-
-Everything comes from the metrics' own declarations (label, direction, category, headline) and from what the scenario
-names. Any other value can be chosen with ``--metric``.
-"""
+"""Goals: metric values with the label, direction and category that their declarations give them."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
 
-from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.kernel.measures.metric import Category, Direction, Metric
 from feitian_sim.scenario.metrics import MetricTable, library
-
-#: A subsystem that the scenario names gets this many headlines in before the first of any other subsystem.
-_HEAD_START = 3
-#: The smallest difference that matters, as a share of the larger value. Source: chosen.
-MARGIN = 0.05
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +41,11 @@ def goal_of(name: str, table: MetricTable) -> Goal:
     )
 
 
+def part_of(name: str) -> str:
+    """Return the subsystem to which a metric or a key of the scenario belongs."""
+    return name.partition(".")[0]
+
+
 def get_label(metric: str) -> str:
     """Return the label of a metric value, or its name if it is unknown."""
     return library().label(metric)
@@ -72,29 +66,6 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
         metric, statistic = table.split(name)
         values += main_values(metric) if statistic is None else [f"{metric.id}.{statistic}"]
     return tuple(dict.fromkeys(values))
-
-
-def ranked(
-    declared: Sequence[Metric], expected: Sequence[str], named: Iterable[str], differs: Callable[[str], bool]
-) -> list[str]:
-    """Rank metric values for display: losses, then the ``expected`` values, then the other headline metrics.
-
-    Subsystems are interleaved round-robin, each with its metrics in declaration order. Subsystems that occur in ``named``
-    (metrics or scenario keys) get a head start. Values that do not differ between variants come last.
-    """
-    focus = {part_of(name) for name in (*named, *expected)}
-    headlines = [(name, metric) for metric in declared if metric.headline for name in main_values(metric)]
-    taken: Counter[str] = Counter()
-    turn = {}
-    for name, _ in headlines:
-        part = part_of(name)
-        turn[name] = taken[part] + (0 if part in focus else _HEAD_START)
-        taken[part] += differs(name)
-    losses = [name for name, metric in headlines if metric.category == "loss"]
-    # Subsystems are declared from the bottom up, and users see the top.
-    parts = list(taken)
-    others = sorted(turn, key=lambda name: (turn[name], -parts.index(part_of(name))))
-    return sorted(dict.fromkeys((*losses, *expected, *others)), key=lambda name: not differs(name))
 
 
 def main_values(metric: Metric) -> list[str]:

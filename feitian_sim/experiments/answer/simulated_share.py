@@ -7,7 +7,9 @@ from collections.abc import Iterable, Mapping
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_quantity
 
-_SHARE, _REQUESTS = "pangu.simulated_time_ratio", "pangu.requests_simulated_count"
+#: Requests were sampled if this value is below 1.
+SIMULATED_SHARE = "pangu.simulated_time_ratio"
+_REQUESTS = "pangu.requests_simulated_count"
 _WEIGHT = "pangu.row_weight_count"
 
 
@@ -28,7 +30,9 @@ def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[
 
 
 def _describe_requests(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
-    found = [(part, values.get(_REQUESTS) or 0.0) for values in variants if (part := values.get(_SHARE)) is not None]
+    found = [
+        (part, values.get(_REQUESTS) or 0.0) for values in variants if (part := values.get(SIMULATED_SHARE)) is not None
+    ]
     if not found:
         return []
     shares, counts = zip(*found, strict=True)

@@ -15,12 +15,11 @@ from typing import Annotated, Any, ClassVar
 from pydantic import Field
 
 from feitian_sim.experiments.answer.goals import goal_of, value_names
-from feitian_sim.experiments.compare.clients import StoredRun
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.document import build_document, write_csv
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
-from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements, measure_runs
+from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.reader import Results
@@ -30,7 +29,15 @@ from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study, format_value
 from feitian_sim.experiments.studies.variant_warnings import warn_of_missing_rebalancer, warn_of_shared_rule
-from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
+from feitian_sim.experiments.sweep.measurements import StoredRun, measure_runs
+from feitian_sim.experiments.sweep.sweep import (
+    Outcomes,
+    Sweep,
+    find_declared_failure,
+    list_stored_runs,
+    run_points,
+    write_results,
+)
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_warning
 from feitian_sim.scenario import design_rows
@@ -60,7 +67,7 @@ class Compare(Sweep):
     baseline: str | None = None
     #: The metric by which a variant is chosen among those that meet the expectations.
     objective: str | None = None
-    #: The only metrics in the table; empty for the most important ones.
+    #: The only metrics in the table; empty for the Summary, the timeline and the workloads.
     metrics: tuple[str, ...] = ()
     #: Runs are added, up to ``max_runs``, until the 95 % interval of the metric ``of`` is within this share of its mean.
     precision: Annotated[float, Field(gt=0, lt=1)] | None = None
@@ -91,7 +98,9 @@ class Compare(Sweep):
         while True:
             outcomes = yield from run_points(study, context)
             comparison = replace(_compare(study, outcomes, self.baseline), objective=resolve_objective(self.objective))
-            comparison = add_measurements(comparison, study, outcomes, context.folder)
+            stored = list_stored_runs(study, outcomes, context.folder)
+            measurements = measure_runs(stored)
+            comparison = add_measurements(comparison, stored, measurements)
             samples = self._samples(comparison)
             needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
             # An estimate from a few runs is itself uncertain: at most three times as many at once.
@@ -100,7 +109,7 @@ class Compare(Sweep):
                 break
             study = study.with_runs(runs)
         comparison = replace(comparison, selected=self.metrics)
-        result = write_results(study, outcomes, context.folder)
+        result = write_results(study, outcomes, measurements, context.folder)
         document = build_document(comparison, summaries.definitions_of(tuple(library())))
         if outcomes.records:
             write_overview(document, context.folder)
@@ -183,6 +192,12 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
         comparison_of(labelled, labels, _find_baseline(study, baseline), summaries.units_of(tuple(library()))),
         references=_published(study),
         verdicts={point.label: summaries.evaluated(expectations, runs) for point, runs in outcomes.by_point.items()},
+        expected_failures=tuple(
+            (point.label, expectation.metric)
+            for point in study.points
+            for expectation in expectations
+            if find_declared_failure(study, point, expectation.metric)
+        ),
         question=study.base.scenario.question or "",
         show=study.base.scenario.shown_metrics,
         axes=tuple(study.axes),
@@ -211,7 +226,8 @@ def _published(study: Study) -> dict[str, Reference]:
 
 
 def _first_that_varies(comparison: Comparison) -> str | None:
-    for goal in comparison.goals:
+    """Return the first value that varies between runs. Counts without a better direction come last."""
+    for goal in sorted(comparison.goals, key=lambda goal: not goal.better and goal.metric not in comparison.requested):
         for label in comparison.labels:
             cell = comparison.cell(goal.metric, label)
             if cell is not None and cell.estimate.interval is not None:
@@ -247,12 +263,12 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
         with suppress(ScenarioError):
             (stored,) = load_stored(result.directory / "scenario.resolved.yaml", [()], None, (), ())
             variants[label] = stored
-    if len(variants) == len(labels):
-        runs = [
-            StoredRun(label=label, record=record, folder=folder, scenario=variants[label].scenario)
-            for (label, record), folder in zip(records, folders, strict=True)
-        ]
-        comparison = measure_runs(comparison, [runs])
+    runs = [
+        StoredRun(label=label, record=record, folder=folder, loaded=variants.get(label))
+        for (label, record), folder in zip(records, folders, strict=True)
+    ]
+    show = dict.fromkeys(name for variant in variants.values() for name in variant.scenario.shown_metrics)
+    comparison = add_measurements(replace(comparison, show=tuple(show)), runs, measure_runs(runs))
     verdicts = {
         label: list(map(summaries.read_verdict, result.expectations))
         for label, result in zip(labels, results, strict=True)

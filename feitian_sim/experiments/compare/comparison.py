@@ -6,25 +6,21 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import chain, zip_longest
 
-from feitian_sim.experiments.answer.goals import MARGIN, Goal, goal_of, main_values, ranked, value_names
-from feitian_sim.experiments.answer.sameness import measure_spread
-from feitian_sim.experiments.answer.shown_metrics import list_subject_values
+from feitian_sim.experiments.answer.goals import Goal, goal_of, value_names
+from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.assessment.model import RepairOutcome
-from feitian_sim.experiments.compare.clients import name_duration
 from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
 from feitian_sim.experiments.results.manifest import RunRecord, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
 from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.experiments.sweep.table_rows import TableRow
 from feitian_sim.kernel.measures.metric import Metric
+from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.scenario.metrics import MetricTable, declared
 
 #: The metric for which the share of runs with any loss is reported.
 _LOST = "pangu.chunks_lost"
-#: Other metrics fill up the main table to this many rows, and each of its sections if there are conditions.
-_TABLE_ROWS = 8
-CONDITION_ROWS = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,9 +63,11 @@ class Comparison:
     references: Mapping[str, Reference] = field(default_factory=dict)
     #: The result of each expectation, by variant.
     verdicts: Mapping[str, Sequence[Verdict]] = field(default_factory=dict)
+    #: The label and the metric of each expectation that may fail, by the scenario's ``expected_failures``.
+    expected_failures: tuple[tuple[str, str], ...] = ()
     #: The scenario's question.
     question: str = ""
-    #: Metrics, or values of metrics, that are shown first.
+    #: Metrics, or values of metrics, that the Summary also has.
     show: tuple[str, ...] = ()
     #: The metrics of ``--metric``, which replace ``show`` and are the only ones in the table.
     selected: tuple[str, ...] = ()
@@ -90,6 +88,8 @@ class Comparison:
     derived: Mapping[str, Goal] = field(default_factory=dict)
     #: Labels of metric values that are more specific than the declared ones.
     metric_labels: Mapping[str, str] = field(default_factory=dict)
+    #: The rows of the Summary, the timeline and the workloads.
+    rows: tuple[TableRow, ...] = ()
 
     @cached_property
     def parts(self) -> dict[str, Comparison]:
@@ -135,76 +135,33 @@ class Comparison:
         return MetricTable(self.declarations)
 
     @cached_property
-    def shown_first(self) -> tuple[str, ...]:
-        """The names of the metric values that ``objective`` and ``show`` select for display first, or ``subject``."""
-        return self.subject or value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
+    def requested(self) -> tuple[str, ...]:
+        """The names of the metric values of ``objective``, and of ``selected`` or else ``show``."""
+        return value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
 
     @cached_property
-    def subject(self) -> tuple[str, ...]:
-        """The results of the drain, rollout, alarms or rebalancing that is studied, unless the user names others."""
-        if self.objective or self.selected or self.show:
-            return ()
-        return list_subject_values([values for runs in self.runs.values() for values in runs.values()])
+    def table_rows(self) -> list[TableRow]:
+        """The rows of the table: ``rows``, and the other values that are requested or have a reference."""
+        rows = {row.name: row for row in self.rows}
+        for name in (*self.requested, *self.references):
+            label = capitalize(self.goal(name).label)
+            rows.setdefault(name, TableRow(group=REQUESTED_TITLE, name=name, label=label))
+            if name in self.metric_labels:
+                rows[name] = replace(rows[name], label=label)
+        shown = [row for row in rows.values() if not self.selected or row.name in self.requested]
+        return sorted(shown, key=lambda row: not row.is_summary)
 
     @cached_property
     def goals(self) -> tuple[Goal, ...]:
-        """The measured metric values to compare: those shown first, losses, then headlines and loads in turns."""
+        """The measured values that are requested, then those of the expectations, then the others of the table."""
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
-        headlines = ranked(self.declarations, expected, (*(self.selected or self.show), *self.axes), self.differs)
-        losses = [name for metric in self.declarations if metric.category == "loss" for name in main_values(metric)]
-        losses = [name for name in losses if any(means.get(name) for means in self.means.values())]
-        others = chain.from_iterable(zip_longest([name for name in headlines if name in self.metrics], self.derived))
-        names = dict.fromkeys((*self.shown_first, *sorted(losses, key=lambda name: name not in headlines), *others))
+        names = dict.fromkeys((*self.requested, *expected, *(row.name for row in self.table_rows)))
         return tuple(self.goal(name) for name in names if name in self.metrics)
-
-    @cached_property
-    def table_metrics(self) -> list[str]:
-        """The metric values of the main table, or of its sections under conditions."""
-        if self.conditions:
-            return list(dict.fromkeys(name for part in self.parts.values() for name in part.list_rows(CONDITION_ROWS)))
-        return self.list_rows(_TABLE_ROWS)
-
-    def list_rows(self, count: int) -> list[str]:
-        """Return the values that are shown first, filled up to ``count`` with those whose means differ, then others."""
-        names = [name for name in self.shown_first if name in self.metrics]
-        if self.selected:
-            return names
-        others = [
-            goal
-            for goal in self.goals
-            if goal.metric not in names
-            and (goal.better or goal.metric in self.references)
-            and any(means.get(goal.metric) for means in self.means.values())
-        ]
-        others.sort(key=lambda goal: goal.category != "loss" and self._measure_spread(goal) <= MARGIN)
-        names += [goal.metric for goal in others[: max(0, count - len(names))]]
-        # Values that were measured during some background work stand together, after its duration.
-        blocks: dict[str, list[str]] = {}
-        for name in names:
-            duration = name_duration(name)
-            first = duration if duration and duration in self.metrics else name
-            blocks.setdefault(first, [first]).append(name)
-        return list(dict.fromkeys(chain.from_iterable(blocks.values())))
-
-    def _measure_spread(self, goal: Goal) -> float:
-        means = [self.means[label].get(goal.metric, 0.0) for label in self.finished]
-        return measure_spread(goal, min(means), max(means))
-
-    @cached_property
-    def has_throughput(self) -> bool:
-        """Whether a compared metric measures the work done over a whole run, and is not always zero."""
-        names = [goal.metric for goal in self.goals if goal.category == "rate" and goal.better == "higher"]
-        return any(means.get(name) for name in names for means in self.means.values())
 
     def goal(self, metric: str) -> Goal:
         """Return the label, preferred direction and category of a metric value."""
         goal = self.derived.get(metric) or goal_of(metric, self._table)
         return replace(goal, label=self.metric_labels[metric]) if metric in self.metric_labels else goal
-
-    def differs(self, metric: str) -> bool:
-        """Whether the means of the variants differ; a missing value counts as zero."""
-        cells = [self.cell(metric, label) for label in self.labels if self.runs[label]]
-        return len({cell.estimate.value if cell else 0.0 for cell in cells}) > 1
 
     def mean(self, goal: Goal, label: str) -> float:
         """The mean over the runs of a variant; NaN where no run has the value."""

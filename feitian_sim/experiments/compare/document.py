@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import csv
 from collections.abc import Mapping
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import expectation_label
-from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
-from feitian_sim.experiments.compare.comparison import CONDITION_ROWS, Cell, Comparison, Condition
-from feitian_sim.experiments.compare.summary import summarize
+from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE, shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.compare.choice import choose_variant, describe_limits
+from feitian_sim.experiments.compare.comparison import Cell, Comparison, Condition
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.summary import expectation_row, plain
@@ -21,20 +22,24 @@ _BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknow
 
 
 def build_document(comparison: Comparison, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
-    """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
-    answer = summarize(comparison)
+    """Return the content of comparison.json; ``only_goals`` saves time by omitting the metrics that no screen reads."""
+    choice = choose_variant(comparison)
     goals = [goal.metric for goal in comparison.goals]
+    names = [name for name in comparison.metrics if not only_goals or name in (*goals, SIMULATED_SHARE)]
     return {
         "schema_version": SCHEMA_VERSION,
         "question": comparison.question,
-        "answer": list(answer.sentences),
-        "is_same": answer.is_same,
-        "method": [*simulated_sentences(comparison.means.values()), *_layout_note(comparison)],
-        "recommended": list(answer.recommended),
+        "answer": list(choice.sentences),
+        "method": [
+            *describe_limits(comparison),
+            *simulated_sentences(comparison.means.values()),
+            *_layout_note(comparison),
+        ],
+        "recommended": list(choice.chosen),
         "objective": comparison.objective,
         "baseline": comparison.baseline,
         "variants": list(comparison.labels),
-        "conditions": [_describe_condition(comparison, condition) for condition in comparison.conditions],
+        "conditions": [_describe_condition(condition) for condition in comparison.conditions],
         "unrepaired": {label: outcome.value for label, outcome in comparison.unrepaired.items()},
         "names": dict(comparison.names),
         "axes": list(comparison.axes),
@@ -44,20 +49,18 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "runs_with_loss": {label: _lost_row(comparison, label) for label in comparison.labels},
         "expectations": _expectation_rows(comparison),
         "goals": goals,
-        "show": list(comparison.shown_first),
-        "selected": list(comparison.shown_first) if comparison.selected else [],
-        "cited": list(answer.cited),
-        "table": comparison.table_metrics,
-        "metrics": [_row(comparison, metric, definitions) for metric in (goals if only_goals else comparison.metrics)],
+        "show": list(comparison.requested),
+        "selected": list(comparison.requested) if comparison.selected else [],
+        "rows": [asdict(row) for row in comparison.table_rows],
+        "metrics": [_row(comparison, metric, definitions) for metric in names],
     }
 
 
-def _describe_condition(comparison: Comparison, condition: Condition) -> dict[str, Any]:
+def _describe_condition(condition: Condition) -> dict[str, Any]:
     return {
         "name": condition.name,
         "labels": dict(condition.labels),
         "baseline": condition.baseline,
-        "table": comparison.parts[condition.name].list_rows(CONDITION_ROWS),
     }
 
 
@@ -76,6 +79,8 @@ def _expectation_rows(comparison: Comparison) -> list[dict[str, Any]]:
             name = expectation_label(verdict.text, verdict.metric, comparison.goal(verdict.metric).label)
             row = rows.setdefault(verdict.text, {"text": verdict.text, "label": name, "variants": {}})
             row["variants"][label] = expectation_row(verdict)
+            if (label, verdict.metric) in comparison.expected_failures and not verdict.held:
+                row["variants"][label]["expected"] = True
     return list(rows.values())
 
 

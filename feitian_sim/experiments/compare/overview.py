@@ -37,13 +37,14 @@ def list_groups(document: Part) -> list[Group]:
     """Return a group for each condition, or a single group without a title."""
     columns = list_columns(document)
     by_name = {metric["name"]: metric for metric in document["metrics"]}
+    metrics = [by_name[row["name"]] for row in document["rows"] if row["name"] in by_name]
     if not document["conditions"]:
-        return [Group("", columns, [by_name[name] for name in document["table"]])]
+        return [Group("", columns, metrics)]
     return [
         Group(
             title=capitalize(condition["name"]),
             labels=[condition["labels"].get(column, "") for column in columns],
-            metrics=[by_name[name] for name in condition["table"]],
+            metrics=[metric for metric in metrics if metric["variants"].keys() & condition["labels"].values()],
         )
         for condition in document["conditions"]
     ]

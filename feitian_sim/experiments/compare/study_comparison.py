@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
-from feitian_sim.experiments.compare.clients import StoredRun, measure_clients
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
-from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis
-from feitian_sim.experiments.sweep.sweep import Outcomes
+from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun
+from feitian_sim.experiments.sweep.table_rows import list_table_rows
 from feitian_sim.kernel.number_format import counted
 
 
@@ -44,34 +42,26 @@ def add_conditions(comparison: Comparison, study: Study) -> Comparison:
     )
 
 
-def add_measurements(comparison: Comparison, study: Study, outcomes: Outcomes, folder: Path) -> Comparison:
-    """Return the comparison with what the loads got during the incident, and with more specific labels."""
-    by_condition: dict[str, list[StoredRun]] = {}
-    for point, record in outcomes.records:
-        path = run_folder(study.folder_of(folder, point), record.run)
-        run = StoredRun(label=point.label, record=record, folder=path, scenario=study.variants[point].scenario)
-        by_condition.setdefault(point.condition, []).append(run)
-    return measure_runs(comparison, by_condition.values())
-
-
-def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) -> Comparison:
-    """The same as :func:`add_measurements`, given the runs under each condition."""
-    runs = {label: {number: dict(values) for number, values in own.items()} for label, own in comparison.runs.items()}
+def add_measurements(comparison: Comparison, stored: Sequence[StoredRun], measurements: Measurements) -> Comparison:
+    """Return the comparison with the values from the facts of its runs, the rows of its table, and specific labels."""
+    runs = {
+        label: {number: {**values, **measurements.values[label][number]} for number, values in own.items()}
+        for label, own in comparison.runs.items()
+    }
     units = dict(comparison.units)
-    derived = {}
+    units |= {name: quantity.unit for name, quantity in measurements.quantities.items()}
     burst_sizes = set()
-    for group in groups:
-        for run, measurements in zip(
-            group, measure_clients(group, has_throughput=comparison.has_throughput), strict=True
-        ):
-            burst_sizes.update(run.read_tables().column("pangu.burst_surveyed", "failures")[:1].tolist())
-            for measurement in measurements:
-                name = measurement.goal.metric
-                runs[run.label][run.record.run][name] = measurement.value
-                units[name] = measurement.unit
-                derived[name] = measurement.goal
+    for run in stored:
+        burst_sizes.update(run.read_tables().column("pangu.burst_surveyed", "failures")[:1].tolist())
     labels = {}
     if len(burst_sizes) == 1:
         (size,) = burst_sizes
         labels["pangu.burst_loss_ratio"] = f"risk of loss if {counted(size, 'server')} {'fails' if size == 1 else 'fail'}"
-    return replace(comparison, runs=runs, units=units, derived=derived, metric_labels=labels)
+    return replace(
+        comparison,
+        runs=runs,
+        units=units,
+        derived={name: quantity.goal for name, quantity in measurements.quantities.items()},
+        metric_labels=labels,
+        rows=list_table_rows(stored, measurements, comparison.requested),
+    )

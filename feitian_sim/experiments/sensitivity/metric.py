@@ -5,12 +5,24 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from feitian_sim.experiments.answer.goals import main_values, value_names
-from feitian_sim.experiments.answer.shown_metrics import PARTS, part_of
+from feitian_sim.experiments.answer.goals import main_values, part_of, value_names
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import upper_bound
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+#: Subsystems in order of what users notice first.
+_PARTS = (
+    *(system.name for system in reversed(SUBSYSTEMS) if system.is_tenant_service),
+    "fuxi",
+    "pangu",
+    "workloads",
+    "nuwa",
+    "kuafu",
+    "zhongkui",
+    "hardware",
+)
 
 
 def resolve_metric(loaded: Loaded, name: str) -> str:
@@ -59,8 +71,8 @@ def _list_candidates(loaded: Loaded) -> list[str]:
         system.name for system in scenario.used if any(kind.name in scenario.load_kinds for kind in system.loads)
     ]
     parts = [
-        *sorted(set(loaded_systems) & set(PARTS), key=PARTS.index),
-        *PARTS,
+        *sorted(set(loaded_systems) & set(_PARTS), key=_PARTS.index),
+        *_PARTS,
         *(part_of(metric.id) for metric in headlines),
     ]
     headlines.sort(key=lambda metric: (parts.index(part_of(metric.id)), (metric.category == "rate") != prefers_rate))

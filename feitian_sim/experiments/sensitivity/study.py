@@ -12,8 +12,7 @@ from dataclasses import replace
 from hashlib import blake2b
 from typing import ClassVar
 
-from feitian_sim.experiments.answer.goals import goal_of
-from feitian_sim.experiments.answer.shown_metrics import part_of
+from feitian_sim.experiments.answer.goals import goal_of, part_of
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
 from feitian_sim.experiments.results.summary import write_json

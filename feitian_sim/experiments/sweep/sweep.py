@@ -7,21 +7,23 @@ reports it at the end.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 from typing import Any, ClassVar
 
-from feitian_sim.experiments.answer.goals import goal_of, ranked, value_names
-from feitian_sim.experiments.answer.sameness import describe_sameness
-from feitian_sim.experiments.answer.shown_metrics import list_subject_values, select_metrics
+from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest
+from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study, format_value
+from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun, measure_runs
+from feitian_sim.experiments.sweep.table_rows import list_table_rows
 from feitian_sim.kernel.measures.diagnostic import create_failure, create_warning
 from feitian_sim.kernel.units import parse_numbers
-from feitian_sim.scenario.metrics import declared, library
+from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import ExpectedFailure
 
 #: Ending of a column's name for each unit, as in metrics.
@@ -84,7 +86,9 @@ class Sweep(StudyKind):
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
-        return write_results(study, (yield from run_points(study, context)), context.folder)
+        outcomes = yield from run_points(study, context)
+        measurements = measure_runs(list_stored_runs(study, outcomes, context.folder))
+        return write_results(study, outcomes, measurements, context.folder)
 
 
 def run_points(study: Study, context: Context, runs_of: Mapping[Point, int] | None = None) -> Steps[Outcomes]:
@@ -113,14 +117,28 @@ def find_declared_failure(study: Study, point: Point, metric: str) -> ExpectedFa
     return None
 
 
-def write_results(study: Study, outcomes: Outcomes, folder: Path) -> StudyResult[Outcomes]:
+def list_stored_runs(study: Study, outcomes: Outcomes, folder: Path) -> list[StoredRun]:
+    """Return the finished runs in the results folder ``folder``."""
+    return [
+        StoredRun(
+            label=point.label,
+            record=record,
+            folder=run_folder(study.folder_of(folder, point), record.run),
+            loaded=study.variants[point],
+            condition=point.condition,
+        )
+        for point, record in outcomes.records
+    ]
+
+
+def write_results(study: Study, outcomes: Outcomes, measurements: Measurements, folder: Path) -> StudyResult[Outcomes]:
     """Write ``summary.json`` and ``summary.csv`` over all runs, and return the result."""
     records, units = tuple(record for _, record in outcomes.records), summaries.units_of(tuple(library()))
     columns = {key: _column(key, values) for key, values in study.axes.items()}
     settings = [dict(point.values) for point, _ in outcomes.records]
     cells = [[columns[key][1][given[key]] if key in given else "" for key in columns] for given in settings]
     summaries.write_csv(folder / "summary.csv", records, units, [header for header, _ in columns.values()], cells)
-    summary = _summary(study, outcomes, units)
+    summary = _summary(study, outcomes, measurements, units, folder)
     summaries.write_json(folder / Sweep.document_file, summary)
     document = {
         **{key: summary[key] for key in ("schema_version", "scenario", "seed", "failed")},
@@ -170,32 +188,27 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     return key + _ENDINGS[unit], cells
 
 
-def _list_first(study: Study, outcomes: Outcomes) -> tuple[str, ...]:
-    """Return the metric values of ``show``, or else those of the study's subject, such as a drain."""
-    show = value_names(study.base.scenario.shown_metrics, library())
-    return show or list_subject_values([record.metrics for _, record in outcomes.records])
-
-
-def _list_asked(study: Study, outcomes: Outcomes) -> list[str]:
-    """Return the metric values that come first, or else the expected ones and the headlines."""
-    expected = [expectation.metric for expectation in study.base.expectations]
-    headlines = ranked(declared(), expected, study.axes, differs=lambda _: True)
-    goals = [name for name in headlines if name in expected or goal_of(name, library()).better]
-    return list(_list_first(study, outcomes) or goals)
-
-
-def _describe_sameness(study: Study, outcomes: Outcomes, units: Mapping[str, str]) -> str:
-    variants = [
-        {record.run: values for record, values in zip(records, list_reported(records), strict=True)}
-        for records in outcomes.by_point.values()
+def _describe_measurements(measurements: Measurements, label: str) -> list[dict[str, Any]]:
+    """Return the estimate of each value that was measured from the facts of a variant, with its value in each run."""
+    runs = list(measurements.values[label].values())
+    units = {name: quantity.unit for name, quantity in measurements.quantities.items()}
+    return [
+        summaries.metric_row(estimate)
+        | {
+            "label": measurements.quantities[estimate.name].goal.label,
+            "by_run": [summaries.plain(values[estimate.name]) if estimate.name in values else None for values in runs],
+        }
+        for estimate in over_runs(runs, units)
     ]
-    return describe_sameness(variants, [goal_of(name, library()) for name in _list_asked(study, outcomes)], units)
 
 
-def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[str, Any]:
-    base, finished = study.base, [record for _, record in outcomes.records]
-    show = _list_first(study, outcomes)
-    expected = [*show, *(rule.metric for rule in base.expectations)]
+def _summary(
+    study: Study, outcomes: Outcomes, measurements: Measurements, units: dict[str, str], folder: Path
+) -> dict[str, Any]:
+    base = study.base
+    finished = [record for _, record in outcomes.records]
+    show = value_names(base.scenario.shown_metrics, library())
+    rows = list_table_rows(list_stored_runs(study, outcomes, folder), measurements, show)
     return {
         "schema_version": SCHEMA_VERSION,
         "scenario": base.scenario.name,
@@ -205,9 +218,8 @@ def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[st
         "digest": total_digest([record.digest for record in finished]),
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
-        "shown": list(select_metrics(expected, study.axes, declared(), finished)),
-        "asked": [name for name in _list_asked(study, outcomes) if any(record.metrics.get(name) for record in finished)],
-        "sameness": _describe_sameness(study, outcomes, units),
+        "rows": [asdict(row) for row in rows],
+        "variants": [{"label": point.label, "axes": dict(point.values)} for point in study.points],
         "sharing_layout": [point.label for point, variant in study.variants.items() if variant.scenario.shares_layout],
         "points": [
             {
@@ -215,6 +227,7 @@ def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[st
                 "events": [record.events for record in records],
                 "digests": [record.digest for record in records],
                 "metrics": [summaries.metric_row(estimate) for estimate in summaries.estimates(records, units)],
+                "measurements": _describe_measurements(measurements, point.label),
                 "expectations": [
                     summaries.expectation_row(verdict)
                     | (

@@ -1,30 +1,26 @@
-"""The report of a comparison: its answer, a table with a column for each variant, and the differences in detail."""
+"""The report of a comparison: a table with a column for each variant, the choice, and the differences in detail."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.kernel.number_format import counted, format_labelled, format_number, format_row
+from feitian_sim.kernel.number_format import format_number, format_row
 from feitian_sim.report.commands import sweep
-from feitian_sim.report.commands.sweep import Part
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.model import Heading, Priority, Report, Row, Section, Table, Text
-from feitian_sim.report.sections.utilisation import describe_shared_limit
+from feitian_sim.report.data.variant_table import Part, read_comparison_table
+from feitian_sim.report.model import Cell, Heading, Mark, Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, tabulate_variants
 
-_MAX_EXPECTATIONS = 3
 #: Under conditions: the recovery, and the fill of the disks.
 _MAIN_FIGURES = 2
-#: What each mark before a value of the main table means.
-_MARKS = {
-    "~": "~ marks a difference from {baseline} that is within chance.",
-    "?": "? marks a difference from {baseline} that rests on one layout or one pair of runs, and may be chance.",
-}
+_OUTCOME_TITLE = "State of the data at the end"
 
 
 def build_report(folder: Path) -> Report:
@@ -35,36 +31,37 @@ def build_report(folder: Path) -> Report:
     document = read_document(folder / Compare.document_file)
     summary = sweep.read_finished(folder, "summary.json")
     return replace(
-        describe_comparison(document, sweep.list_run_folders(folder), sweep.describe_declared(summary["points"])),
-        title=f"{summary['scenario']}: comparison",
+        describe_comparison(document),
+        title=summary["scenario"],
+        conditions=sweep.describe_study("comparison", summary),
         draw=partial(sweep.draw_figures, "compare", folder),
         png_count=_MAIN_FIGURES if document["conditions"] else None,
     )
 
 
-def describe_comparison(document: Part, run_folders: Sequence[Path], remarks: Sequence[str] = ()) -> Report:
-    """Return a report without figures, from the content of comparison.json and the runs of all variants."""
-    answer = list(document["answer"])
-    if document["is_same"] and (limit := describe_shared_limit(run_folders)):
-        answer.append(limit)
-    answer += remarks
+def describe_comparison(document: Part) -> Report:
+    """Return a report without figures, from the content of comparison.json."""
+    tables = []
+    main: list[Section] = []
+    for group in list_groups(document):
+        table = read_comparison_table(document, dict(zip(list_columns(document), group.labels, strict=True)))
+        tables.append(table)
+        title = f"Condition: {group.title}" if group.title else ""
+        main += tabulate_variants(table, title=title, outcomes=list(_list_outcomes(document, group)))
+    legend = explain_marks(tables, baseline=document["names"].get(document["baseline"], document["baseline"]))
+    consequences = [
+        f'"{outcome}" means that {consequence}.'
+        for outcome, consequence in CONSEQUENCES.items()
+        if outcome in document["unrepaired"].values()
+    ]
     by_name = {metric["name"]: metric for metric in document["metrics"]}
     goals = [by_name[name] for name in document["selected"] or document["goals"] if name in by_name]
-    verdicts = {
-        _get_name(document, label): [
-            entry["variants"][label] for entry in document["expectations"] if label in entry["variants"]
-        ]
-        for label in document["variants"]
-    }
     others = [metric for metric in document["metrics"] if metric not in goals]
     sections: list[Section] = [
-        Text(sentences=answer, metrics=document["cited"], is_summary=True),
-        _tabulate_groups(document),
-        Text(
-            title="How it was simulated",
-            sentences=document["method"],
-        ),
-        sweep.tabulate_expectations(verdicts),
+        *main,
+        replace(legend, sentences=[*legend.sentences, *consequences]),
+        Text(sentences=document["answer"], is_summary=True),
+        Text(title="How it was simulated", sentences=document["method"]),
         _tabulate_losses(document),
         _tabulate_differences(document, goals, "Intervals and differences", Priority.DETAIL),
         _tabulate_differences(document, others, "All other metrics", Priority.APPENDIX),
@@ -85,78 +82,25 @@ def _get_name(document: Part, label: str) -> str:
     return label if document["conditions"] else str(document["names"].get(label, label))
 
 
-def _tabulate_groups(document: Part) -> Table:
-    """Return the main table, with each group of rows under its title unless that is empty."""
-    groups = list_groups(document)
-    rows: list[Row | Heading] = []
-    for group in groups:
-        own = _list_group_rows(document, group)
-        rows += [Heading(group.title), *own] if group.title and own else own
-    columns = [", ".join(document["axes"]), *list_columns(document)]
-    legend = _write_legend(document, groups)
-    return Table(columns=columns, rows=rows, numeric=range(1, len(columns)), legend=legend, is_summary=True)
-
-
-def _list_group_rows(document: Part, group: Group) -> list[Row]:
-    rows = [*_list_expectation_rows(document, group.labels), *_list_loss_rows(document, group.labels)]
+def _list_outcomes(document: Part, group: Group) -> Iterator[Line]:
+    """Yield the rows on incomplete repairs and on lost data, if any variant of the group has either."""
     if outcomes := list_repair_outcomes(document, group):
-        rows.append(Row(["fully repaired", *outcomes]))
-    rows += [row for metric in group.metrics for row in _list_metric_rows(document, group.labels, metric)]
-    return rows
-
-
-def _choose_mark(document: Part, metric: Part, label: str) -> str:
-    """Return the mark of a value; empty for the baseline, a lower bound, or a difference that is beyond chance."""
-    difference = metric["variants"].get(label, {}).get("difference")
-    if difference is None or difference["bound"]:
-        return ""
-    if difference["within_chance"] is None and difference["value"] and document["run_counts"][label] > 1:
-        return "?"
-    return "~" if difference["within_chance"] else ""
-
-
-def _list_metric_rows(document: Part, labels: Sequence[str], metric: Part) -> list[Row]:
-    """Return the row of a metric, and one of its published or closed-form values if there are any."""
-    values = [measured(metric["variants"][label]) if label in metric["variants"] else None for label in labels]
-    if reference := metric.get("reference"):
-        values += [reference["values"].get(label) for label in labels]
-    if metric["unit"] == "ratio" and metric["better"] != "higher":
-        # Further digits near 100 % matter for an availability, but not for a fill or a risk.
-        values = [value and type(value)(float(f"{value:.3g}")) for value in values]
-    heading, *numbers = format_labelled(metric["label"], values, metric["unit"])
-    marks = [_choose_mark(document, metric, label) for label in labels]
-    cells = [f"{mark} {number}".lstrip() for mark, number in zip(marks, numbers, strict=False)]
-    rows = [Row([heading, *cells], [metric["name"]])]
-    if reference:
-        rows.append(Row([f"  reference: {reference['quantity']}", *numbers[len(labels) :]]))
-    return rows
-
-
-def _list_expectation_rows(document: Part, labels: Sequence[str]) -> list[Row]:
-    """Return a row for each expectation that a variant misses; the last may stand for several."""
-    missed = [
-        entry
-        for entry in document["expectations"]
-        if not all(cell["ok"] for label, cell in entry["variants"].items() if label in labels)
-    ]
-    groups = [[entry] for entry in missed[: _MAX_EXPECTATIONS - 1]] + [missed[_MAX_EXPECTATIONS - 1 :]]
-    rows = []
-    for group in filter(None, groups):
-        cells = [
-            sweep.format_verdicts([entry["variants"][label] for entry in group if label in entry["variants"]])
-            for label in labels
-        ]
-        heading = group[0]["label"] if len(group) == 1 else counted(len(group), "more expectation")
-        rows.append(Row([heading, *cells], [cell["metric"] for entry in group for cell in entry["variants"].values()]))
-    return rows
-
-
-def _list_loss_rows(document: Part, labels: Sequence[str]) -> list[Row]:
-    losses = [document["runs_with_loss"].get(label) for label in labels]
-    if not any(loss and loss["hits"] for loss in losses):
-        return []
-    cells = [f"{loss['hits']} of {loss['runs']}" if loss else "-" for loss in losses]
-    return [Row(["runs that lost data", *cells], ["pangu.chunks_lost"])]
+        ranks = {outcome.value: rank for rank, outcome in enumerate(RepairOutcome)}
+        yield Line(
+            group=_OUTCOME_TITLE,
+            label="Fully repaired",
+            cells=[Cell(outcome, Mark.FAILING if outcome in CONSEQUENCES else None) for outcome in outcomes],
+            numbers=[ranks.get(outcome) for outcome in outcomes],
+        )
+    losses = [document["runs_with_loss"].get(label) for label in group.labels]
+    if any(loss and loss["hits"] for loss in losses):
+        yield Line(
+            group=_OUTCOME_TITLE,
+            label="Runs that lost data",
+            cells=[Cell(f"{loss['hits']} of {loss['runs']}" if loss else "-") for loss in losses],
+            numbers=[loss["hits"] if loss else None for loss in losses],
+            metrics=["pangu.chunks_lost"],
+        )
 
 
 def _tabulate_losses(document: Part) -> Table:
@@ -180,20 +124,6 @@ def _tabulate_losses(document: Part) -> Table:
     )
 
 
-def _write_legend(document: Part, groups: Sequence[Group]) -> str:
-    cells = [(metric, label) for group in groups for metric in group.metrics for label in group.labels]
-    counts = sorted(set(filter(None, document["run_counts"].values())))
-    sentences = ["One run of each variant." if counts == [1] else f"Means of {' or '.join(map(str, counts))} runs."]
-    marks = {_choose_mark(document, metric, label) for metric, label in cells}
-    baseline = document["names"].get(document["baseline"], document["baseline"])
-    sentences += [text.format(baseline=baseline) for mark, text in _MARKS.items() if mark in marks]
-    if any(metric["variants"].get(label, {}).get("at_least") for metric, label in cells):
-        sentences.append(sweep.LOWER_BOUND_LEGEND)
-    if any(label not in metric["variants"] for metric, label in cells):
-        sentences.append("A dash means no value.")
-    return " ".join(sentences)
-
-
 def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, priority: Priority) -> Table:
     baselines = dict.fromkeys(document["variants"], document["baseline"])
     for condition in document["conditions"]:
@@ -203,7 +133,9 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
     for metric in metrics:
         cells = metric["variants"]
         rows.append(Heading(metric["label"]))
-        for label, estimate in zip(cells, sweep.format_estimates(list(cells.values()), metric["unit"]), strict=True):
+        means = format_row([measured(cell) for cell in cells.values()], metric["unit"])
+        ends = [cell["interval"] if None not in (cell["interval"] or ()) else None for cell in cells.values()]
+        for label, *estimate in zip(cells, means, format_intervals(ends, metric["unit"]), strict=True):
             change = ["", "", ""]
             if difference := cells[label].get("difference"):
                 percentages = _format_difference(difference, cells[baselines[label]]["value"])
@@ -216,7 +148,7 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
         numeric=range(1, 6),
         legend=(
             f"Changes are against {baseline_name}, between runs with the same failures "
-            "and load. Their intervals hold for all variants at once."
+            "and workload. Their intervals hold for all variants at once."
         ),
         priority=priority,
     )

@@ -11,8 +11,9 @@ from feitian_sim.experiments.sensitivity.effects import MIN_SIZE
 from feitian_sim.experiments.sensitivity.findings import Change, Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.settings import YOURS
-from feitian_sim.report.commands.sweep import LOWER_BOUND_LEGEND, read_finished
+from feitian_sim.report.commands.sweep import read_finished
 from feitian_sim.report.model import Heading, Priority, Report, Row, Table, Text
+from feitian_sim.report.sections.variants import LOWER_BOUND_LEGEND
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
 
-from feitian_sim.experiments.answer.shown_metrics import part_of
+from feitian_sim.experiments.answer.goals import part_of
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds

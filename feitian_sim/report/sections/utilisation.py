@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from pathlib import Path
 
-from feitian_sim.experiments.results.usage import BUSY, FULL, Activity, Remark, Usage
+from feitian_sim.experiments.results.usage import BUSY, Activity, Remark, Usage
 from feitian_sim.experiments.results.utilisation import KeyValue, RunUtilisation, read_utilisation
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.report.model import Priority, Row, Section, Table, Text
@@ -27,40 +27,6 @@ def describe_utilisation(run_folder: Path, scope: str = "") -> list[Section]:
         else:
             sections.append(_describe_copies(activity, utilisation, scope))
     return sections
-
-
-def describe_shared_limit(run_folders: Sequence[Path]) -> str:
-    """Return a sentence that names the limits which all these runs reached with the same settings; empty if none."""
-    utilisations = [read_utilisation(folder) for folder in run_folders]
-    waits = {_find_detection_settings(utilisation) for utilisation in utilisations}
-    if len(waits) == 1 and (detection := waits.pop()):
-        return f"{_append_settings('In all, most of the time at risk passed before repair could work', detection)}."
-    shared: dict[tuple[str, str, tuple[KeyValue, ...]], str] | None = None
-    labels = {}
-    for utilisation in utilisations:
-        reached = {}
-        for activity in utilisation.activities:
-            for usage in activity.usages:
-                if usage.is_capacity and usage.max_ratio >= FULL:
-                    settings = utilisation.get_settings(usage.keys)
-                    text = f"the {usage.label.removeprefix('the ')}"
-                    reached[activity.name, usage.name, settings] = _append_settings(text, settings)
-                    labels[activity.name] = activity.label
-        shared = reached if shared is None else {limit: text for limit, text in shared.items() if limit in reached}
-        if not shared:
-            break
-    if not shared:
-        return ""
-    first_activity = next(iter(shared))[0]
-    limits = [text for (name, _, _), text in shared.items() if name == first_activity]
-    noun = "limit" if len(limits) == 1 else "limits"
-    return f"During {labels[first_activity]}, all reached the same {noun}, {', and '.join(limits)}."
-
-
-def _find_detection_settings(utilisation: RunUtilisation) -> tuple[KeyValue, ...]:
-    """Return the settings that kept repair from working for most of the time at risk; empty if none did."""
-    remarks = [remark for activity in utilisation.activities for remark in activity.remarks]
-    return utilisation.get_settings(key for remark in remarks if remark.name == "detection" for key in remark.keys)
 
 
 def _describe_copies(activity: Activity, utilisation: RunUtilisation, scope: str) -> Section:

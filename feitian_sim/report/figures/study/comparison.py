@@ -190,9 +190,10 @@ def list_metric_pairs(compared: Compared) -> list[tuple[Part, Part]]:
     """Pair the metrics of the table in which the variants differ, in its order: the first up, the second across."""
     rows = [
         row
-        for name in compared.document["table"]
+        for name in compared.document["selected"] or compared.document["goals"]
         if name != _BURST_SIZE
         and (row := compared.row(name))
+        and (row["better"] or name in compared.document["show"])
         and len({mean for mean, _, _ in compared.values(name).values()}) > 1
     ]
     return list(zip(rows[1::2], rows[::2], strict=False))

@@ -1,6 +1,6 @@
 """Figure of a sweep: metrics over one axis, with a line for each value of another axis.
 
-The metrics are those of the scenario's ``show``; without it, those of the sweep's table.
+The metrics are those of the scenario's ``show``; without it, those of the sweep's table that differ.
 """
 
 from __future__ import annotations
@@ -14,8 +14,11 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullFormatter, NullLocator
 
+from feitian_sim.experiments.sweep.table_rows import TableRow
+from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.series import Series
+from feitian_sim.report.data.variant_table import Part, VariantRow, VariantValue, read_sweep_rows
 from feitian_sim.report.data.variants import SweepAxis, Variants, parse_axes
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.figures.drawing.style import SeriesStyle, choose_styles, paper_style
@@ -26,6 +29,8 @@ from feitian_sim.report.figures.study.scaling import SIZE_KEYS, count_servers, r
 _ONE_COLUMN = 3
 #: An axis is logarithmic when its largest number is at least this multiple of the smallest.
 _DECADES = 50
+#: The characters that fit along a panel's y axis.
+_LABEL_WIDTH = 20
 
 
 def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
@@ -44,10 +49,10 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
             f"a figure shows one or two axes, and {len(varied)} vary ({', '.join(axes)}): "
             "give all but two of them one value with --set"
         )
-    names = summary.get("show") or summary.get("shown", ())
-    measured = {name: rows for name in names if len(rows := _rows(points, name)) > 1}
+    measured = {row.definition.name: row for row in _select_rows(summary)}
+    settings = [variant["axes"] for variant in summary["variants"]]
     if not measured or not varied:
-        return Omitted("no metric that the scenario names was measured at two points")
+        return Omitted("no metric was measured at two points, or none differs")
     measured = {name: measured[name] for name in layout.select(list(measured))}
     # A numeric axis is the x axis; of two, the one with more values, which gives fewer lines.
     across = max(varied, key=lambda axis: (bool(axis.numbers), len(axis.values)))
@@ -58,7 +63,7 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
     builder = layout.create_builder(len(measured), height_in, 1 if len(measured) <= _ONE_COLUMN else 2)
     builder.legend_title = other.name if other else ""
     with paper_style():
-        panels = [_panel(builder, rows, (across, other), name) for name, rows in measured.items()]
+        panels = [_panel(builder, row, settings, (across, other)) for row in measured.values()]
         columns = -(-len(panels) // len(builder.heights_in))
         while builder.has_room:
             builder.leave_empty()
@@ -67,10 +72,10 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
         if servers_per_unit > 1:
             for panel in panels if layout.axes else panels[:columns]:
                 _add_server_axis(panel, servers_per_unit)
-    named = "; ".join(f"{_label(rows[0][1])}: {name}".replace("\n", " ") for name, rows in measured.items())
+    named = "; ".join(f"{row.title}: {name}" for name, row in measured.items())
     several = ", with the 95 % interval of the mean over runs" if summary["runs"] > 1 else ""
     caption = f"{named}, at each value of {' and '.join(axes)}{several} (feitian explain METRIC defines each)."
-    if any(row["at_least"] for rows in measured.values() for _, row in rows):
+    if any(_is_bound(value) for row in measured.values() for value in row.values if value):
         caption += " Hollow marks are lower bounds: something had not ended when the run did."
     return builder.finish("sweep", f"Metrics over {' and '.join(axis.name for axis in varied)}", caption)
 
@@ -95,21 +100,30 @@ def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
     top.set_xlabel("servers")
 
 
-def _rows(points: Sequence[Mapping[str, Any]], metric: str) -> list[tuple[Mapping[str, str], Mapping[str, Any]]]:
-    """Return the axis values and the metric's row for each sweep point that measured ``metric``."""
-    rows = [(point["axes"], row) for point in points for row in point["metrics"] if row["name"] == metric]
-    return [(at, row) for at, row in rows if row["value"] is not None]
+def _select_rows(summary: Part) -> list[VariantRow]:
+    """Return the values of ``show``, or else those of the expectations and of the table that differ."""
+    expected = [verdict["metric"] for point in summary["points"] for verdict in point["expectations"]]
+    names = dict.fromkeys(summary["show"] or (*expected, *(row["name"] for row in summary["rows"])))
+    rows = read_sweep_rows(summary, [TableRow(group="", name=name, label=name) for name in names])
+    return [row for row in rows if sum(map(bool, row.values)) > 1 and (summary["show"] or row.differs)]
+
+
+def _is_bound(value: VariantValue) -> bool:
+    return isinstance(value.mean, AtLeast)
 
 
 def _panel(
     builder: FigureBuilder,
-    rows: Sequence[tuple[Mapping[str, str], Mapping[str, Any]]],
+    measured: VariantRow,
+    settings: Sequence[Mapping[str, str]],
     axes: tuple[SweepAxis, SweepAxis | None],
-    metric: str,
 ) -> Panel:
     across, other = axes
-    values = [float(row["value"]) for _, row in rows]
-    panel = builder.panel(metric, across.scale, scale_of(rows[0][1]["unit"], max(map(abs, values))), _label(rows[0][1]))
+    metric = measured.definition.name
+    rows = [(at, value) for at, value in zip(settings, measured.values, strict=True) if value]
+    values = [float(row.mean) for _, row in rows]
+    label = "\n".join(wrap(measured.title, _LABEL_WIDTH))
+    panel = builder.panel(metric, across.scale, scale_of(measured.unit, max(map(abs, values))), label)
     panel.min_named = 1000
     others = other.values if other else ("",)
     places = across.numbers or {value: place for place, value in enumerate(across.values)}
@@ -123,14 +137,14 @@ def _panel(
         name, series, series_style = other.format(value) if other else metric, _series(line), styles[number]
         if across.numbers:
             drawn = panel.line(name, series, series_style)
-            panel.mark_bounds(drawn, np.array([row["at_least"] for _, row in line]))
+            panel.mark_bounds(drawn, np.array([_is_bound(row) for _, row in line]))
         else:
             shift = 0.4 * (number - (len(others) - 1) / 2) / len(others)
             for place, row in line:
                 point = _series([(place, row)])
                 drawn = _draw_points(panel, point, shift, series_style if other else own_styles[int(place)])
                 builder.note(panel, across.values[int(place)] + (f", {name}" if other else ""), point)
-                panel.mark_bounds(drawn, np.array([row["at_least"]]))
+                panel.mark_bounds(drawn, np.array([_is_bound(row)]))
         if other is not None:
             builder.mark(name, drawn)
     if across.numbers:
@@ -151,11 +165,11 @@ def _draw_points(panel: Panel, series: Series, shift: float, series_style: Serie
     return points
 
 
-def _series(line: Sequence[tuple[float, Mapping[str, Any]]]) -> Series:
-    x, y = (np.array(column, dtype=np.float64) for column in zip(*((x, row["value"]) for x, row in line), strict=True))
-    if all(row["interval"] is None for _, row in line):
+def _series(line: Sequence[tuple[float, VariantValue]]) -> Series:
+    x, y = (np.array(column, dtype=np.float64) for column in zip(*((x, row.mean) for x, row in line), strict=True))
+    if all(row.interval is None for _, row in line):
         return Series(x, y)
-    bounds = [row["interval"] or (row["value"], row["value"]) for _, row in line]
+    bounds = [row.interval or (row.mean, row.mean) for _, row in line]
     low, high = (np.array(column, dtype=np.float64) for column in zip(*bounds, strict=True))
     return Series(x, y, low, high)
 
@@ -190,8 +204,3 @@ def _y_axis(panel: Panel, values: Sequence[float]) -> None:
 
 def _spans_decades(numbers: Sequence[float]) -> bool:
     return min(numbers) > 0 and max(numbers) >= _DECADES * min(numbers)
-
-
-def _label(row: Mapping[str, Any]) -> str:
-    """Return a metric's label, wrapped at twenty characters to fit along a panel's y axis."""
-    return "\n".join(wrap(row.get("label", row["name"]), 20))
