@@ -245,8 +245,7 @@ def _list_compared(run: CheckedRun, *, has_equal_lengths: bool) -> dict[str, flo
     if cells := run.table.compute_cells(run.find_rows("repair")):
         values["incident.repair_s"] = add_up_s(run.list_periods("pangu: repair"), run.duration_s)
         values["load.users.repair_requests_per_s"] = cells.rate_per_s
-        if "pangu.repair_read_latency_s.p99" not in run.results.metrics:
-            values["load.users.repair_latency_s.p99"] = cells.p99_s
+        values["load.users.repair_latency_s.p99"] = cells.p99_s
     for period in run.periods:
         if period.kind in ("outage", "leaderless"):
             name = re.sub(r"\W+", "_", period.name.lower())

@@ -10,7 +10,7 @@ from feitian_sim.experiments.results.utilisation import KeyValue, write_utilisat
 from feitian_sim.experiments.runs import utilisation
 from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.report.model import Priority, Table
-from feitian_sim.report.sections.utilisation import _append_settings, describe_shared_limit, describe_utilisation
+from feitian_sim.report.sections.utilisation import _append_settings, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys, measure
@@ -106,20 +106,6 @@ def test_only_busy_resources_of_the_workloads_are_shown_by_default(tmp_path, rat
     labels = {table.priority: [row.cells[0] for row in table.value_rows] for table in tables}
     assert labels[Priority.SHOWN] == shown
     assert {"Disks", "Server NICs"} <= {*labels[Priority.SHOWN], *labels[Priority.DETAIL]}
-
-
-def test_a_shared_limit_is_one_that_all_runs_reached(tmp_path):
-    settings = "seed=1", "cluster.machine.nic=40Gbit/s", "pangu.repair.per_cluster=100"
-    folders = [store(run(setting), tmp_path / str(index)) for index, setting in enumerate(settings)]
-    assert describe_shared_limit(folders[:2]).endswith("in the cluster: pangu.repair.per_cluster = 1.")
-    assert describe_shared_limit(folders) == describe_shared_limit([]) == describe_shared_limit([tmp_path]) == ""
-
-
-def test_a_shared_wait_for_detection_is_named_before_the_limits_of_a_short_repair(tmp_path):
-    orders = ("fifo", "priority")
-    results = [run("pangu.heartbeat.timeout=3m", "duration=6m", f"pangu.repair.order={order}") for order in orders]
-    folders = [store(result, tmp_path / order) for result, order in zip(results, orders, strict=True)]
-    assert describe_shared_limit(folders).endswith("before repair could work: pangu.heartbeat.timeout = 3m.")
 
 
 def test_the_keys_of_slots_are_not_listed_beside_a_full_link():

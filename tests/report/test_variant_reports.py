@@ -1,4 +1,4 @@
-"""The reports of sweeps and comparisons: variants that do not differ, units, and the choice of metrics."""
+"""The reports of sweeps and comparisons: equal rows, units, and the choice of metrics."""
 
 from __future__ import annotations
 
@@ -13,12 +13,10 @@ from feitian_sim.experiments.answer.sameness import describe_sameness
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_labelled
 from feitian_sim.report.build import build_report
-from feitian_sim.report.model import Priority, Table
+from feitian_sim.report.model import Mark, Priority, Table
 from tests.support.paths import TEST_DATA
 
 THROTTLED = TEST_DATA / "statements" / "nic-is-not-the-limit.yaml"
-TIME = Goal("x", "time", "lower", "level")
-AVAILABILITY = Goal("x", "availability", "higher", "share")
 
 
 def simulate(command: str, output: Path, *options: str) -> Path:
@@ -28,47 +26,28 @@ def simulate(command: str, output: Path, *options: str) -> Path:
     return manifest.parent
 
 
-@pytest.mark.parametrize(
-    ("goal", "first", "second", "ending"),
-    [
-        (TIME, [100], [100], "in time (100)."),
-        (TIME, [100], [103], "by more than 5 % in time (100 to 103)."),
-        (TIME, [80, 120, 100], [120, 100, 110], "by more than chance in time (100 to 110)."),
-        (TIME, [100], [110], ""),
-        (TIME, [80, 120, 100], [81, 148, 101], ""),
-        (TIME, [80, 120, 100], [500, 100, 110], ""),
-        (TIME, [AtLeast(100)], [AtLeast(100)], ""),
-        (TIME, [100], [], ""),
-        (TIME, [], [], ""),
-        (AVAILABILITY, [0.999], [0.9999], ""),
-    ],
-)
-def test_only_small_or_chance_differences_count_as_none(goal: Goal, first: list[float], second: list[float], ending: str):
-    variants = [{run: {"x": value} for run, value in enumerate(values)} for values in (first, second)]
-    assert describe_sameness(variants, [goal], {}) == (ending and f"The variants do not differ {ending}")
+
+
+
+
 
 
 @pytest.mark.parametrize("command", ["sweep", "compare"])
-def test_equal_variants_name_their_shared_limit(command: str, tmp_path: Path):
-    report = build_report(simulate(command, tmp_path, "--vary=cluster.machine.nic=1Gbit/s,10Gbit/s"))
-    sameness, limit = report.answer.splitlines()
-    assert sameness.startswith("The variants do not differ")
-    assert "per_cluster = 2" in limit
-    table = next(section for section in report.sections if isinstance(section, Table))
-    assert "pangu.time_at_risk_s" in table.metrics
-
-
-@pytest.mark.parametrize("command", ["sweep", "compare"])
-def test_twice_the_slots_make_a_difference(command: str, tmp_path: Path):
+def test_only_equal_rows_are_dimmed(command: str, tmp_path: Path):
     report = build_report(simulate(command, tmp_path, "--vary=pangu.repair.per_cluster=2,4"))
-    assert "do not differ" not in report.answer
+    (table,) = report.summary
+    assert isinstance(table, Table)
+    marks = {row.metrics[0]: {cell.mark for cell in row.list_cells()} for row in table.value_rows}
+    assert marks["pangu.chunks_lost"] == {Mark.DIM}
+    assert marks["pangu.time_at_risk_s"] == {None}
+    assert "2 variants" in report.conditions
 
 
 def test_a_chosen_metric_is_the_only_row_and_reuses_the_runs(tmp_path: Path):
     axis = "--vary=pangu.repair.per_cluster=2,4"
     folder = simulate("compare", tmp_path, axis)
     assert simulate("compare", tmp_path, axis, "--metric=pangu.time_at_risk_s") == folder
-    assert build_report(folder).select(Priority.SHOWN)[1].metrics == ["pangu.time_at_risk_s"]
+    assert build_report(folder).select(Priority.SHOWN)[0].metrics == ["pangu.time_at_risk_s"]
 
 
 def test_stored_runs_get_the_same_report(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
@@ -76,8 +55,8 @@ def test_stored_runs_get_the_same_report(tmp_path: Path, capsys: pytest.CaptureF
     capsys.readouterr()
     assert invoke(["compare", *map(str, folders), "--all"]) == ExitCode.DONE
     printed = " ".join(capsys.readouterr().out.split())
-    assert printed.startswith("The variants do not differ")
-    assert "per_cluster = 2" in printed
+    assert "Time degraded" in printed
+    assert "Repair, total time" in printed
     assert "Intervals and differences" in printed
 
 

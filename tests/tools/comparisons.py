@@ -15,6 +15,8 @@ from functools import partial
 from random import Random
 from typing import Any
 
+from feitian_sim.experiments.answer.goals import main_values
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
@@ -185,11 +187,13 @@ def _compare(case: Case, seed: int, count: int) -> Comparison:
 
 
 def check_case(case: Case) -> Outcome:
-    """Compare the variants with the default number of runs, and check the differences of the main table."""
+    """Compare the variants with the default number of runs, and check the differences of the main metrics."""
     comparison = _compare(case, case.seed, Compare.default_runs)
+    summary = [row.metric for system in SUBSYSTEMS for row in system.summary]
+    headlines = [name for metric in declared() if metric.headline for name in main_values(metric)]
     tested = {
         (metric, label): difference
-        for metric in dict.fromkeys((case.metric, *comparison.table_metrics))
+        for metric in dict.fromkeys((case.metric, *summary, *headlines))
         for label in comparison.labels[1:]
         if (difference := comparison.subtract(metric, label, "a")) and difference.value
     }

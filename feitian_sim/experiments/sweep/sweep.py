@@ -22,7 +22,8 @@ from feitian_sim.experiments.studies.study import Point, Study, format_value
 from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun, measure_runs
 from feitian_sim.experiments.sweep.table_rows import list_table_rows
 from feitian_sim.kernel.measures.diagnostic import create_failure, create_warning
-from feitian_sim.kernel.units import parse_numbers
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.units import SECOND, parse_numbers
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import ExpectedFailure
 
@@ -202,6 +203,20 @@ def _describe_measurements(measurements: Measurements, label: str) -> list[dict[
     ]
 
 
+def _list_shared_settings(study: Study) -> list[str]:
+    """Return the size of the cluster, the duration, the seed and the model, each if all variants have the same."""
+    variants = [
+        (
+            describe_cluster(variant.scenario),
+            format_seconds(variant.scenario.duration / SECOND),
+            f"seed {variant.scenario.seed}",
+            "batched model (no messages or Paxos)" if variant.scenario.is_batched else "explicit model",
+        )
+        for variant in study.variants.values()
+    ]
+    return [texts[0] for texts in zip(*variants, strict=True) if len(set(texts)) == 1]
+
+
 def _summary(
     study: Study, outcomes: Outcomes, measurements: Measurements, units: dict[str, str], folder: Path
 ) -> dict[str, Any]:
@@ -218,6 +233,7 @@ def _summary(
         "digest": total_digest([record.digest for record in finished]),
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
+        "shared_settings": _list_shared_settings(study),
         "rows": [asdict(row) for row in rows],
         "variants": [{"label": point.label, "axes": dict(point.values)} for point in study.points],
         "sharing_layout": [point.label for point, variant in study.variants.items() if variant.scenario.shares_layout],

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, read_sweep_table
@@ -40,7 +41,9 @@ def build_report(folder: Path) -> Report:
 
 def describe_study(noun: str, summary: Part) -> str:
     """Return what was simulated, for the header of a sweep or a comparison with this summary.json."""
-    return noun
+    size = f"{noun} of {counted(len(summary['variants']), 'variant')}"
+    runs = f"{counted(summary['runs'], 'run')} of each"
+    return ", ".join((size, runs, *summary["shared_settings"]))
 
 
 def read_finished(folder: Path, name: str) -> dict[str, Any]:

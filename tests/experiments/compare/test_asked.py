@@ -1,4 +1,4 @@
-"""The answer of a comparison is about what the user asked, and compares variants only within a condition."""
+"""A comparison shows what the user asked, and compares variants only within a condition."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.compare.overview import write_overview
-from feitian_sim.experiments.compare.summary import summarize
+from feitian_sim.experiments.compare.choice import choose_variant
 from feitian_sim.experiments.results.summary import Verdict, units_of
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import ScenarioError
@@ -49,11 +49,11 @@ def compare_under_conditions(values: Mapping[str, Sequence[float]], variants: st
 
 
 @pytest.mark.parametrize("count", [1, 5])
-def test_shown_metrics_come_first_even_without_a_direction(count: int):
+def test_shown_metrics_have_a_row_even_without_a_direction(count: int):
     comparison = compare({"pangu.used_sd_ratio": (0.0168, 0.00146), TIME: (1, 1)}, count=count)
-    first, second, *_ = summarize(replace(comparison, show=("pangu.used_sd_ratio", WRITES))).sentences
-    assert first == "Disk use deviation: 1.68 % with a; 0.146 % with b."
-    assert second.endswith(": no variant has a value.")
+    text = _render(replace(comparison, show=("pangu.used_sd_ratio", WRITES)))
+    assert "Disk use deviation 1.68 % 0.146 %" in text
+    assert text.count(" - - ") == 1
 
 
 def test_a_failed_repair_is_stated(tmp_path: Path):
@@ -62,11 +62,11 @@ def test_a_failed_repair_is_stated(tmp_path: Path):
         "pangu.under_replicated_chunks_count": (0, 0, 7, 0),
         "pangu.repair_limit_disk_space_ratio": (0, 0, 0.9, 0),
     }
-    document = build_document(compare_under_conditions(values), {})
+    document = build_document(replace(compare_under_conditions(values), show=(TIME,)), {})
     assert not document["recommended"]
-    lines = [" ".join(line.split()) for line in format_screen(describe_comparison(document, [])).splitlines()]
-    assert lines[0] == "With a (rack), the repair stops because disks are full."
-    assert lines.index("Disk") < lines.index("fully repaired no room yes")
+    lines = [" ".join(line.split()) for line in format_screen(describe_comparison(document)).splitlines()]
+    assert lines.index("Condition: Rack") < lines.index("Fully repaired ✗ no room yes")
+    assert '"no room" means that the repair stops because disks are full.' in lines
     write_overview(document, tmp_path)
     rows = csv.DictReader((tmp_path / "overview.csv").read_text(encoding="utf-8").splitlines())
     row = next(row for row in rows if (row["section"], row["metric"]) == ("Rack", TIME))
@@ -131,63 +131,29 @@ def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Pa
         assert 2 < times_s["4s"] < 10 < times_s["15s"], name
 
 
-def test_a_value_during_a_repair_is_shown_beside_its_duration():
-    rate = Goal("load.readers.repair_requests_per_s", "throughput during repair", "higher", "rate")
-    duration = Goal("incident.repair_s", "duration of repair", None, "duration")
-    comparison = compare({rate.metric: (344, 100), TIME: (125, 49), duration.metric: (95, 19)})
-    text = _render(replace(comparison, derived={goal.metric: goal for goal in (rate, duration)}))
-    assert "duration of repair 95 19 throughput during repair 344 100" in text
 
 
-@pytest.mark.parametrize("count", [1, 5])
-@pytest.mark.parametrize(
-    ("metric", "label"),
-    [
-        ("pangu.drain_s.max", "Chunk server drain time"),
-        ("dayu.rollout_s.max", "Rollout time"),
-        ("shennong.detect_s.p50", "Time to detect"),
-        ("pangu.balancing_s", "Rebalancing time"),
-    ],
-)
-def test_a_comparison_opens_with_the_result_of_its_subject(metric: str, label: str, count: int):
-    comparison = compare({WRITES: (100, 900), metric: (80, 40)}, count=count)
-    assert summarize(comparison).sentences[0].startswith(label)
-    assert summarize(compare_under_conditions({metric: (80, 40) * 2})).sentences[0].startswith(label)
-    assert not summarize(replace(comparison, show=(WRITES,))).sentences[0].startswith(label)
 
 
-@pytest.mark.slow
-def test_a_sweep_of_drains_opens_with_their_time(tmp_path: Path):
-    scenario = {
-        "name": "drain",
-        "duration": "10m",
-        "cluster": {"racks": 5, "machines_per_rack": 1, "machine": {"disks": 1}},
-        "pangu": {"model": "batched", "dataset": {"bytes": "2GB"}},
-        "operations": [{"kind": "machine-drain", "at": "10s", "target": {"machine": "r1/m0"}}],
-    }
-    feitian_sim.sweep(scenario, {"pangu.drain.rate": ["5MB/s", "20MB/s"]}, output=tmp_path)
-    (folder,) = tmp_path.glob("drain-*")
-    assert format_screen(sweep.build_report(folder)).startswith("Chunk server drain time")
 
 
 def _render(comparison: Comparison) -> str:
-    return " ".join(format_screen(describe_comparison(build_document(comparison, {}), [])).split())
+    return " ".join(format_screen(describe_comparison(build_document(comparison, {}))).split())
 
 
 def test_under_conditions_the_worst_one_counts():
     comparison = compare_under_conditions({TIME: (10, 20, 80, 40)})
     document = build_document(comparison, {})
-    assert document["answer"] == ["Time at risk (rack): 80 s with a; 40 s with b."]
     assert not document["recommended"]
     assert document["metrics"][0]["variants"]["b, rack"]["difference"]["value"] == -40
-    assert summarize(replace(comparison, objective=TIME)).recommended == ("b",)
+    assert choose_variant(replace(comparison, objective=TIME)).chosen == ("b",)
     missed = Verdict(f"{TIME} < 15s", TIME, held=False, found=20, unit="s", runs_held=0, runs_failed=5, runs=5)
-    summary = summarize(replace(comparison, objective=TIME, verdicts={"b, disk": [missed]}))
-    assert summary.recommended == ("a",)
-    assert summary.sentences[1] == f"b misses {TIME} < 15s under disk: it has 20 s, and fails in 5 of 5 runs."
+    comparison = replace(comparison, objective=TIME, verdicts={"b, disk": [missed]})
+    assert choose_variant(comparison).chosen == ("a",)
+    assert f"{TIME} < 15s - ✗ 20 s (5 of 5 runs)" in _render(comparison).partition("Condition: Rack")[0]
 
 
-def test_lost_data_and_repairs_that_never_end_come_first():
+def test_lost_data_and_repairs_that_never_end_are_marked():
     values = {
         TIME: (AtLeast(90), AtLeast(90), AtLeast(90), 20),
         "pangu.repaired_bytes": (AtLeast(0), AtLeast(0), AtLeast(5), 7),
@@ -197,12 +163,9 @@ def test_lost_data_and_repairs_that_never_end_come_first():
         "pangu.repair_limit_no_target_ratio": (1, 1, 0, 0),
     }
     comparison = replace(compare_under_conditions(values), show=(TIME,))
-    assert summarize(comparison).sentences[:3] == [
-        "With a (rack), data is lost for good.",
-        "With every variant (disk), the repair stops because the placement rule allows no other place.",
-        "With b (rack), the repair ends only by breaking the placement rule.",
-    ]
-    assert "fully repaired data lost rule broken time at risk, s > 90 20" in _render(comparison)
+    disk, _, rack = _render(comparison).partition("Condition: Rack")
+    assert "Fully repaired ✗ no place ✗ no place" in disk
+    assert "Fully repaired ✗ data lost ✗ rule broken Runs that lost data 5 of 5 0 of 5" in rack
 
 
 def test_sentences_name_the_keys_of_numbers_and_of_several_axes():

@@ -70,14 +70,15 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
         label: evaluated(expectations, [RunRecord(n, "", 0, 0, 0.0, 0.0, run) for n, run in own.items()])
         for label, own in runs.items()
     }
-    return Comparison(tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, declarations=METRICS)
+    show = tuple(next(iter(values.values())))
+    return Comparison(tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, show=show, declarations=METRICS)
 
 
 def read_rows(compared: Comparison, title: str = "") -> list[list[str]]:
     """Return the cells of a table of the report; by default, of the main one."""
-    sections = describe_comparison(build_document(compared, {}), []).sections
+    sections = describe_comparison(build_document(compared, {})).sections
     (table,) = [section for section in sections if isinstance(section, Table) and section.title == title]
-    return [list(row.cells) for row in table.rows]
+    return [list(map(str, row.cells)) for row in table.value_rows]
 
 
 @pytest.mark.slow
@@ -86,17 +87,16 @@ def test_failed_expectations_are_shown_for_each_variant(tmp_path: Path, capsys: 
     arguments = ["compare", str(HIDDEN), "--runs=2", "--vary=pangu.replicas=2,3", "-q", "-o", str(tmp_path)]
     assert invoke(arguments) == ExitCode.FAILED
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0] == "No variant meets the expectations."
-    assert [line.split()[:2] for line in lines[1:3]] == [["replicas=2", "misses"], ["replicas=3", "misses"]]
-    (row,) = [line for line in lines if "FAILED" in line]
-    assert row.count("FAILED") == 2
+    assert "No variant meets the expectations." in lines
+    (row,) = [line for line in lines if "p99 < 1ms" in line]
+    assert row.count("✗") == row.count("2 of 2 runs") == 2
     (folder,) = tmp_path.glob("*-compare")
     document = json.loads((folder / "comparison.json").read_text(encoding="utf-8"))
     assert [verdict["runs_failed"] for verdict in document["expectations"][0]["variants"].values()] == [2, 2]
     assert not document["recommended"]
     page = (folder / "report.html").read_text(encoding="utf-8")
-    assert page.index("No variant meets") < page.index("<table")
-    assert page.count("FAILED in 2 of 2 runs") == 2
+    assert "No variant meets" in page
+    assert page.count("(2 of 2 runs)") == 2
     assert (folder / "figures" / "latency-cdf.svg").is_file()
 
 
@@ -104,8 +104,7 @@ def test_failed_expectations_are_shown_for_each_variant(tmp_path: Path, capsys: 
 def test_a_sweep_shows_each_expectation_at_each_point(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["sweep", str(HIDDEN), "--runs=2", "--set=pangu.replicas=2,3", "-q", "--no-figures", "-o", str(tmp_path)]
     assert invoke(arguments) == ExitCode.FAILED
-    _, head, table, *_ = capsys.readouterr().out.split("\n\n")
-    assert " ".join(head.split()).count("in 2 of 2 runs") == table.count("FAILED") == 2
+    assert capsys.readouterr().out.count("(2 of 2 runs)") == 2
     invoke([*arguments, "--json"])
     rows = json.loads(capsys.readouterr().out)["expectations"]
     assert [(row["axes"]["pangu.replicas"], row["ok"]) for row in rows] == [("2", False), ("3", False)]
@@ -125,7 +124,7 @@ def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
     assert read["variants"]["rs-9-3"]["at_least"]
     assert read["variants"]["rs-9-3"]["value"] < 150e9
     assert "rs-9-3" not in compared.document["recommended"]
-    assert compared.document["answer"][0].endswith("the repair does not end within the simulated time.")
+    assert compared.document["unrepaired"]["rs-9-3"] == "not yet"
 
 
 @pytest.mark.parametrize(("order", "note"), [(("done", "open"), "> -20"), (("open", "done"), "< +25")])
@@ -139,21 +138,14 @@ def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str) -> None
     chosen = [build_document(replace(compared, objective=name), {})["recommended"] for name in (READ, TRAFFIC, PRICE)]
     assert chosen == [[], [], ["open"]]
     only_reads = replace(compared, selected=(READ,))
-    assert read_rows(only_reads) == [["repair reads, GB", *("> 40" if label == "open" else "50" for label in order)]]
+    assert read_rows(only_reads) == [["Repair reads", *("> 40 GB" if label == "open" else "50 GB" for label in order)]]
     assert read_rows(only_reads, "Intervals and differences")[-1][3] == note
 
 
-def test_order_of_the_rows() -> None:
-    """Shown first, losses, expected values, headlines; equal rows last, and the first to be dropped."""
-    names = (TRAFFIC, P99, READ, PRICE, LOST, "a.detail")
-    values = {label: {name: (1, 1) if name == P99 else (at, at) for name in names} for label, at in (("a", 1), ("b", 2))}
-    compared = replace(comparison(values, f"{PRICE} < 5"), show=("a.detail",))
-    assert [goal.metric for goal in compared.goals] == ["a.detail", LOST, PRICE, READ, TRAFFIC, P99]
-    assert read_rows(compared)[-1][0] == "latency, p99, s"
 
 
 @pytest.mark.slow
-def test_four_variants_with_many_expectations_fit_one_screen() -> None:
+def test_every_expectation_has_a_row() -> None:
     values = {
         f"placement-{k}": {
             name: [(k + 1 if number % 2 else 5 - k) * 123.4 + 0.1 * k * run for run in range(5)]
@@ -163,18 +155,17 @@ def test_four_variants_with_many_expectations_fit_one_screen() -> None:
     }
     expect = [f"{P99} < 400s", *(f"{PRICE} < {limit}" for limit in range(1000, 1030))]
     document = build_document(replace(comparison(values, *expect), question="Which one? " * 16), {})
-    lines = format_screen(describe_comparison(document, [])).splitlines()
-    assert len(lines) <= 30
+    lines = format_screen(describe_comparison(document)).splitlines()
+    assert all(any(text in line for line in lines) for text in expect)
     assert max(map(len, lines)) <= 100
-    assert any(line.count("PASS") == 3 and "FAILED" in line for line in lines)
+    assert any(line.count("ok ") == 3 and "✗" in line for line in lines)
 
 
 def test_a_difference_within_chance_is_marked() -> None:
     """b - a is (-2, +1, -2): a mean of -1 with a standard error of 1. c is half of a in each run."""
     compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (38, 43, 42)}, "c": {PRICE: (20, 21, 22)}})
-    assert read_rows(compared) == [["price, USD", "42", "~ 41", "21"]]
-    screen = format_screen(describe_comparison(build_document(compared, {}), []))
-    assert screen.startswith("Price: 42 USD with a; from 21 USD (c) to 41 USD (b) with the others.\n")
+    assert read_rows(compared) == [["Price", "42 USD", "~ 41 USD", "21 USD"]]
+    screen = format_screen(describe_comparison(build_document(compared, {})))
     assert "~ marks a difference from a that is within chance." in screen
 
 
@@ -190,8 +181,7 @@ def test_differences_of_equivalent_variants_are_marked_in_95_of_100_rows() -> No
 
 def test_one_run_cannot_tell() -> None:
     compared = comparison({"a": {PRICE: (10,)}, "b": {PRICE: (30,)}})
-    assert build_document(compared, {})["answer"] == [
-        "Price: 10 USD with a; 30 USD with b.",
+    assert build_document(compared, {})["method"] == [
         "One run of each variant cannot separate a difference from chance: use --runs 5 or more.",
     ]
 
@@ -205,10 +195,10 @@ def test_the_objective_chooses_among_those_that_meet_the_expectations() -> None:
     compared = comparison(values, f"{P99} < 200ms")
     document = build_document(replace(compared, objective=PRICE), {})
     assert document["recommended"] == ["fair"]
-    assert document["answer"][:2] == [
+    assert document["answer"] == [
         "Choose fair: it has the lowest price (20 USD) of those that meet the expectations.",
-        f"cheap misses {P99} < 200ms: it has 300 ms, and fails in 1 of 3 runs.",
     ]
+    assert read_rows(compared)[-1] == [f"{P99} < 200ms", "ok 100 ms", "ok 150 ms", "✗ 300 ms (1 of 3 runs)"]
     assert build_document(compared, {})["answer"][0] == "safe and fair meet the expectations."
     assert build_document(compared, {})["recommended"] == []
     assert build_document(comparison(values, f"{P99} < 120ms"), {})["recommended"] == ["safe"]
@@ -223,11 +213,6 @@ def test_an_objective_does_not_choose_by_chance() -> None:
     assert document["answer"][0].startswith("Choose c or b: c has the lowest")
 
 
-def test_a_loss_comes_before_the_choice() -> None:
-    compared = comparison({"a": {PRICE: (30, 30), LOST: (0, 0)}, "b": {PRICE: (10, 10), LOST: (0, 1)}})
-    first, second, *_ = build_document(replace(compared, objective=PRICE), {})["answer"]
-    assert first == "There are losses with b: data lost."
-    assert second.startswith("Choose b")
 
 
 @pytest.mark.parametrize("seed", range(5))
@@ -240,7 +225,7 @@ def test_no_values_lead_to_advice_without_a_requirement(seed: int) -> None:
     }
     document = build_document(replace(comparison(values), show=(PRICE,) * (seed % 2)), {})
     assert not document["recommended"]
-    assert not ADVICE.search(repr(describe_comparison(document, []).sections))
+    assert not ADVICE.search(repr(describe_comparison(document).sections))
 
 
 @pytest.mark.slow
@@ -264,8 +249,7 @@ def test_backups_do_not_count_against_backups(tmp_path: Path) -> None:
     results = feitian_sim.compare(path, runs=2, output=tmp_path)
     without, with_backups = results.values("fuxi.job_completion_s.mean").values()
     assert (without, with_backups) == pytest.approx((400, 125), rel=0.05)
-    (sentence,) = results.answer.splitlines()
-    assert sentence.startswith("Job completion time, mean: 40")
+    assert re.search(r"Mean job completion time +40\d s", results.answer)
     decided = feitian_sim.compare(path, runs=2, objective="fuxi.job_completion_s.mean", output=tmp_path)
     assert decided.directory == results.directory
     assert decided.recommended == ["enabled: true"]

@@ -11,6 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+from dataclasses import replace
+
 import pytest
 
 from feitian_sim.experiments.compare.comparison import Comparison
@@ -121,9 +123,9 @@ def test_the_difference_between_two_single_surveys_is_marked_as_untested():
     name = "pangu.burst_loss_ratio"
     runs = {label: {run: {name: value} for run in range(3)} for label, value in (("a", 0.99), ("b", 0.9), ("c", 0.7))}
     found = Comparison(tuple(runs), "a", runs, {}, sharing_layout=tuple(runs))
-    table = describe_comparison(build_document(found, {}), []).sections[1]
-    assert [cell[0] == "?" for cell in table.rows[0].cells[1:]] == [False, True, True]
-    assert "rests on one layout" in table.legend
+    table, legend, *_ = describe_comparison(build_document(replace(found, show=(name,)), {})).sections
+    assert [str(cell)[0] == "?" for cell in table.value_rows[0].cells[1:]] == [False, True, True]
+    assert "rests on one layout" in " ".join(legend.sentences)
 
 
 @pytest.mark.parametrize(("shares", "expected"), [(True, [0, 2, 1, 3, 4, 5]), (False, [0, 1, 2, 3, 4, 5])])
