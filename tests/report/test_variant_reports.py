@@ -8,8 +8,6 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.goals import Goal
-from feitian_sim.experiments.answer.sameness import describe_sameness
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_labelled
 from feitian_sim.report.build import build_report
@@ -24,12 +22,6 @@ def simulate(command: str, output: Path, *options: str) -> Path:
     assert invoke(arguments) == ExitCode.DONE
     (manifest,) = {path.resolve() for path in output.glob("*/manifest.json")}
     return manifest.parent
-
-
-
-
-
-
 
 
 @pytest.mark.parametrize("command", ["sweep", "compare"])

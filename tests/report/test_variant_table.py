@@ -35,7 +35,7 @@ def crash(**target: str) -> dict[str, Any]:
 SWEEPS: dict[str, dict[str, Any]] = {
     "nuwa": {
         "nuwa": {},
-        "load": [{"kind": "nuwa-ops", "name": "users", "arrival": ARRIVAL}],
+        "load": [{"kind": "nuwa", "name": "users", "arrival": ARRIVAL}],
         "faults": [crash(leader="nuwa.server")],
         "sweep": {"cluster.machine.nic": ["1Gbit/s", "10Gbit/s"]},
     },
@@ -67,7 +67,13 @@ SWEEPS: dict[str, dict[str, Any]] = {
         "ecs": {},
         "rds": {"databases": [{"name": "orders", "dataset": {"kind": "records"}}]},
         "load": [
-            {"kind": "rds-oltp", "name": "shop", "database": "orders", "weights": {"insert_record": 1}, "arrival": ARRIVAL}
+            {
+                "kind": "rds-oltp",
+                "name": "shop",
+                "database": "orders",
+                "weights": {"insert_record": 1},
+                "arrival": ARRIVAL,
+            }
         ],
         "faults": [{**crash(role="rds.primary"), "at": "15s"}],
         "sweep": {"rds.defaults.replication.session": ["4s", "15s"]},
@@ -79,7 +85,7 @@ SWEEPS: dict[str, dict[str, Any]] = {
                 "kind": "fuxi-jobs",
                 "name": "jobs",
                 "arrival": {"kind": "poisson", "rate": "0.3/s"},
-                "templates": [{"name": "short", "tasks": [{"name": "map", "instances": 2, "duration": "2s"}]}],
+                "jobs": [{"name": "short", "tasks": {"map": {"instances": 2, "time": "2s", "resources": {"cpu": 1}}}}],
             }
         ],
         "faults": [crash(leader="fuxi.master")],
@@ -123,7 +129,9 @@ def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: 
             assert (rows["requests"][column], rows["failed"][column]) == (f"{stats.count:,}", f"{stats.errors:,}")
         timeline = build_timeline(tables, SUBSYSTEMS, {})
         assert timeline.periods
-        occurred = [label.lower() for label, cells in screen.groups["Timeline"].items() if cells[column] not in ("0", "0 s")]
+        occurred = [
+            label.lower() for label, cells in screen.groups["Timeline"].items() if cells[column] not in ("0", "0 s")
+        ]
         for name in (*(fault["kind"] for fault in SWEEPS[system]["faults"]), *(each.state for each in timeline.periods)):
             assert any(name.lower() in label for label in occurred), name
     if system == "ots":

@@ -16,7 +16,6 @@ from random import Random
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import main_values
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
@@ -24,6 +23,7 @@ from feitian_sim.kernel import less_collection
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.platform.wiring import build
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.tools.campaign import Record, create_parser, has_crash, print_cases, run_campaign, sum_cpu_minutes
 
 Node = dict[str, Any]

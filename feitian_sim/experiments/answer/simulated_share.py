@@ -15,9 +15,14 @@ _WEIGHT = "pangu.row_weight_count"
 
 def list_sampled_loads(run: Tables, values: Mapping[str, float]) -> tuple[str, ...]:
     """Return the names of the workloads of which the batched model simulated only a sample of the requests."""
-    if values.get(_SHARE, 1.0) >= 1:
+    if values.get(SIMULATED_SHARE, 1.0) >= 1:
         return ()
     return tuple(dict.fromkeys(run.column("pangu.operation_bin", "load").tolist()))
+
+
+def describe_model(*, is_batched: bool) -> str:
+    """Return the name of the model, for the header of a report."""
+    return "batched model (no messages or Paxos)" if is_batched else "explicit model"
 
 
 def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:

@@ -277,9 +277,12 @@ class _Window:
     def measure_latency(self, statistic: str) -> _Measurement:
         label = f"{statistic} latency"
         quantity = self._create_quantity(f"latency_s.{statistic}", label, "s", better="lower", category="duration")
-        has_latency = self.stats is not None and self.stats.errors < self.stats.count
-        latency_s = self.stats.latency(f"{statistic}_s") if self.stats and has_latency else None
-        return _Measurement(quantity, latency_s, is_withheld=statistic == "p99" and not self.has_tail)
+        stats = self.stats
+        if stats is None or not stats.count:
+            return _Measurement(quantity, None)
+        # A mean that left out a run without a success would look too good.
+        is_withheld = not stats.succeeded or (statistic == "p99" and not self.has_tail)
+        return _Measurement(quantity, stats.latency(f"{statistic}_s"), is_withheld=is_withheld)
 
     def _create_count(self, label: str, better: Direction | None, category: Category, count: int) -> _Measurement:
         quantity = self._create_quantity(f"{label}_count", label, "", better=better, category=category)

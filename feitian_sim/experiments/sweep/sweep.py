@@ -12,6 +12,8 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.answer.simulated_share import describe_model
+from feitian_sim.experiments.answer.text import describe_cluster
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest
 from feitian_sim.experiments.results.statistics import over_runs
@@ -24,6 +26,7 @@ from feitian_sim.experiments.sweep.table_rows import list_table_rows
 from feitian_sim.kernel.measures.diagnostic import create_failure, create_warning
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.units import SECOND, parse_numbers
+from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import ExpectedFailure
 
@@ -207,10 +210,10 @@ def _list_shared_settings(study: Study) -> list[str]:
     """Return the size of the cluster, the duration, the seed and the model, each if all variants have the same."""
     variants = [
         (
-            describe_cluster(variant.scenario),
+            describe_cluster(variant.scenario.cluster),
             format_seconds(variant.scenario.duration / SECOND),
             f"seed {variant.scenario.seed}",
-            "batched model (no messages or Paxos)" if variant.scenario.is_batched else "explicit model",
+            describe_model(is_batched=bool(list_batched(variant.scenario))),
         )
         for variant in study.variants.values()
     ]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.answer.simulated_share import describe_model
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Row, Table
@@ -18,7 +19,7 @@ def describe_conditions(answer: Answer, *, seed: int, run_count: int) -> str:
     parts = [answer.cluster, duration, f"seed {seed}"]
     if run_count > 1:
         parts.append(f"{run_count:,} runs")
-    parts.append("batched model (no messages or Paxos)" if answer.is_batched else "explicit model")
+    parts.append(describe_model(is_batched=answer.is_batched))
     if answer.sampled_loads:
         parts.append("request counts are estimates")
     return ", ".join(filter(None, parts))

@@ -10,16 +10,14 @@ from pathlib import Path
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.answer.goals import Goal
+from feitian_sim.experiments.compare.choice import choose_variant
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.compare.overview import write_overview
-from feitian_sim.experiments.compare.choice import choose_variant
 from feitian_sim.experiments.results.summary import Verdict, units_of
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.report.commands import sweep
 from feitian_sim.report.commands.compare import describe_comparison
 from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.scenario.metrics import declared
@@ -129,12 +127,6 @@ def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Pa
     for name in ("load.shop.incident_latency_s.p99", "load.shop.incident_latency_s.max", "outage.rds_no_primary_s"):
         times_s = results.values(name)
         assert 2 < times_s["4s"] < 10 < times_s["15s"], name
-
-
-
-
-
-
 
 
 def _render(comparison: Comparison) -> str:

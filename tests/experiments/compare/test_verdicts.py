@@ -71,7 +71,9 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
         for label, own in runs.items()
     }
     show = tuple(next(iter(values.values())))
-    return Comparison(tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, show=show, declarations=METRICS)
+    return Comparison(
+        tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, show=show, declarations=METRICS
+    )
 
 
 def read_rows(compared: Comparison, title: str = "") -> list[list[str]]:
@@ -142,8 +144,6 @@ def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str) -> None
     assert read_rows(only_reads, "Intervals and differences")[-1][3] == note
 
 
-
-
 @pytest.mark.slow
 def test_every_expectation_has_a_row() -> None:
     values = {
@@ -211,8 +211,6 @@ def test_an_objective_does_not_choose_by_chance() -> None:
     document = build_document(replace(compared, objective=PRICE), {})
     assert document["recommended"] == ["c", "b"]
     assert document["answer"][0].startswith("Choose c or b: c has the lowest")
-
-
 
 
 @pytest.mark.parametrize("seed", range(5))

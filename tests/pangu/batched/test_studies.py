@@ -11,8 +11,6 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from dataclasses import replace
-
 import pytest
 
 from feitian_sim.experiments.compare.comparison import Comparison
