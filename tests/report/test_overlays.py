@@ -184,8 +184,14 @@ def test_lines_differ_without_colour_and_stand_out_from_shading():
 
 def test_metrics_are_paired_in_the_order_of_the_table_if_they_differ(tmp_path: Path):
     rows = [
-        {"name": name, "variants": {"a": {"value": 1, "interval": None}, "b": {"value": value, "interval": None}}}
+        {
+            "name": name,
+            "better": "lower",
+            "variants": {"a": {"value": 1, "interval": None}, "b": {"value": value, "interval": None}},
+        }
         for name, value in (("time", 2), ("equal", 1), ("cost", 3), ("odd", 4))
     ]
-    (tmp_path / "comparison.json").write_text(json.dumps({"table": [row["name"] for row in rows], "metrics": rows}))
+    (tmp_path / "comparison.json").write_text(
+        json.dumps({"selected": [], "goals": [row["name"] for row in rows], "metrics": rows})
+    )
     assert list_metric_pairs(Compared(tmp_path)) == [(rows[2], rows[0])]

@@ -57,7 +57,7 @@ SWEEPS: dict[str, dict[str, Any]] = {
         "fuxi": {},
         "ots": {},
         "oss": {},
-        "load": [{"kind": "oss-objects", "name": "users", "arrival": ARRIVAL}],
+        "load": [{"kind": "objects", "size": "12kB", "name": "users", "arrival": ARRIVAL}],
         "faults": [crash(application="oss", mode="one")],
         "sweep": {"fuxi.services.lease": ["10s", "60s"]},
     },

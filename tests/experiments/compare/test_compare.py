@@ -22,7 +22,6 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import LocalEngine
 from feitian_sim.experiments.studies.study import study_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.warmup import mser5
 from tests.support.studies import compare, run
 
@@ -326,7 +325,7 @@ def test_two_results_side_by_side(queue: Path, tmp_path: Path, capsys: pytest.Ca
         is None
     )
     assert invoke(["compare", str(one), str(other), "--metric", WAIT]) == ExitCode.DONE
-    assert library().label(WAIT) in capsys.readouterr().out
+    assert "Mean queueing time" in capsys.readouterr().out
 
 
 def test_how_often_something_was_lost(tmp_path: Path):
@@ -352,8 +351,8 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
     requested = ["compare", str(queue), "--runs", "2", "-o", str(tmp_path), "-q", "--metric", WAIT]
     assert invoke([*requested, "--vary", "cluster.machine.cores=1,2"]) == ExitCode.DONE
     lines = capsys.readouterr().out.splitlines()
-    place = next(number for number, line in enumerate(lines) if line.startswith(f"{library().label(WAIT)}, ms  "))
-    assert lines[place + 1].split() == ["reference:", "M/M/2", "-", "19.1"]
+    place = next(number for number, line in enumerate(lines) if "Mean queueing time" in line)
+    assert lines[place + 1].split() == ["Reference:", "M/M/2", "-", "19.1", "ms"]
     (page,) = tmp_path.glob("*/report.html")
     assert "M/M/2" in page.read_text(encoding="utf-8")
     # They are those of the scenario as the file has it.

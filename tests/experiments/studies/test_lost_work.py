@@ -198,12 +198,9 @@ def test_lint_takes_settings(queue: Path) -> None:
     assert invoke(["lint", str(queue), "--set", "cluster.racks=0"]) == ExitCode.REJECTED
 
 
-def test_a_sweep_shows_intervals_and_says_if_its_points_are_identical(
-    queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_sweep_shows_intervals(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["sweep", str(queue), "--runs", "2", "--set", f"show=[{MEAN}]", "-o", str(tmp_path), *QUIET]
-    for axis, is_identical in (("question=a,b", True), ("load[0].service.mean=1ms,2ms", False)):
+    for axis in ("question=a,b", "load[0].service.mean=1ms,2ms"):
         invoke([*arguments, "--vary", axis, "--all"])
         printed = capsys.readouterr().out
-        assert ("their runs are identical" in printed) == is_identical
         assert printed.partition("95 % interval")[2].count("s to ") >= 2

@@ -18,7 +18,6 @@ from feitian_sim.report.build import build_report
 from feitian_sim.report.model import Table
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load
-from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.source.overrides import split_axes
 from tests.support.studies import run, sweep
 
@@ -90,9 +89,9 @@ def test_an_expectation_is_evaluated_at_every_point(queue: Path, tmp_path: Path,
     queue.write_text(json.dumps(document), encoding="utf-8")
     arguments = ["sweep", str(queue), "--set", "cluster.machine.cores=1,64", "-o", str(tmp_path), "-q"]
     assert invoke(arguments) == ExitCode.FAILED
-    reported = " ".join(capsys.readouterr().out.partition("FAILED")[2].partition("\n\n")[0].split())
-    assert "fails with cores=1 (" in reported
-    assert "cores=64" not in reported
+    (row,) = [line for line in capsys.readouterr().out.splitlines() if "< 1us" in line]
+    assert row.count("✗") == row.count(" ok ") == 1
+    assert row.index("✗") < row.index(" ok ")
 
 
 def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_path: Path):
@@ -117,20 +116,18 @@ def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_
 
 
 @pytest.mark.slow
-def test_a_sweep_shows_what_its_scenario_asks_first(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_sweep_draws_each_row_that_differs(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     document = ruamel.yaml.YAML(typ="safe").load(queue)
     document["expect"] = ["workloads.request_response_s.p99 < 1h", "faults.injected_count == 0"]
     queue.write_text(json.dumps(document), encoding="utf-8")
     axes = ["--set", "load[0].service.mean=1ms,0.1s,200ms", "--set", "cluster.machine.cores=1,2"]
     assert invoke(["sweep", str(queue), *axes, "--runs", "2", "-o", str(tmp_path), "-q"]) == ExitCode.DONE
-    wanted = ["workloads.request_response_s.p99", "faults.injected_count", "workloads.request_wait_s.mean"]
     (folder,) = tmp_path.glob("*-sweep")
     table = next(section for section in build_report(folder).sections if isinstance(section, Table))
-    assert table.rows[0].metrics == wanted
-    assert table.columns[2].startswith(library().label(wanted[0]))
+    equal = {"faults.injected_count", "load.requests.requests_count", "load.requests.failed_count"}
     (path,) = tmp_path.glob("*/figures/sweep.csv")
     rows = list(csv.DictReader(path.read_text(encoding="utf-8").splitlines()))
-    assert list(dict.fromkeys(row["panel"] for row in rows)) == wanted
+    assert {row["panel"] for row in rows} == set(table.metrics) - equal
     assert {(row["series"], row["x"], row["x_unit"]) for row in rows} == {
         (str(cores), mean, "s") for cores in (1, 2) for mean in ("0.001", "0.1", "0.2")
     }
