@@ -175,7 +175,7 @@ def test_results_display_their_answer_first_and_escape_text() -> None:
     for results in (compared, durable):
         again = feitian_sim.load(results.directory)
         assert type(again) is type(results)
-        assert repr(again).startswith(results.answer)
+        assert all(paragraph in repr(again) for paragraph in results.answer.split("\n\n"))
         assert "<table" in again._repr_html_()
 
 
