@@ -19,7 +19,11 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 CLUSTER = {"racks": 4, "machines_per_rack": 2, "machine": {"disks": 2, "disk": "ssd-1tb"}}
 ARRIVAL = {"kind": "poisson", "rate": "4/s"}
 READS = {"kind": "read", "name": "readers", "read_size": "64KiB", "arrival": ARRIVAL}
-TABLE_STORE = {"pangu": {}, "fuxi": {}, "ots": {"workers": 4, "tables": [{"name": "usertable", "records": 1000}]}}
+TABLE_STORE = {
+    "pangu": {"dataset": {"bytes": "256MiB", "file_size": "16MiB"}},
+    "fuxi": {},
+    "ots": {"workers": 4, "tables": [{"name": "usertable", "records": 1000}]},
+}
 BATCHED = {
     "duration": "10m",
     "cluster": {"racks": 5, "machines_per_rack": 1, "machine": {"disks": 1}},
@@ -35,7 +39,7 @@ def crash(**target: str) -> dict[str, Any]:
 SWEEPS: dict[str, dict[str, Any]] = {
     "nuwa": {
         "nuwa": {},
-        "load": [{"kind": "nuwa", "name": "users", "arrival": ARRIVAL}],
+        "load": [{"kind": "nuwa", "ratios": {"get": 1, "put": 1}, "name": "users", "arrival": ARRIVAL}],
         "faults": [crash(leader="nuwa.server")],
         "sweep": {"cluster.machine.nic": ["1Gbit/s", "10Gbit/s"]},
     },
@@ -58,7 +62,7 @@ SWEEPS: dict[str, dict[str, Any]] = {
         "ots": {},
         "oss": {},
         "load": [{"kind": "objects", "size": "12kB", "name": "users", "arrival": ARRIVAL}],
-        "faults": [crash(application="oss", mode="one")],
+        "faults": [crash(application="ots", mode="one")],
         "sweep": {"fuxi.services.lease": ["10s", "60s"]},
     },
     "rds": {

@@ -76,7 +76,7 @@ def explain_marks(tables: Sequence[VariantTable], baseline: str = "") -> Text:
     known = [value for value in values if value]
     verdicts = [each.verdict for table in tables for row in table.expectations.values() for each in row if each]
     has_means = any(count > 1 for table in tables for count in table.run_counts)
-    sentences = ["Values are means over the runs of each variant."] if has_means else []
+    sentences = ["Values are means over the runs that measured them."] if has_means else []
     if any(verdict.runs_failed for verdict in verdicts):
         worst = ", with the value of the worst run and the number of runs that failed" if has_means else ""
         sentences.append(f"{SYMBOLS[Mark.FAILING]} marks a failed expectation{worst}.")
