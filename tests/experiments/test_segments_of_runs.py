@@ -233,19 +233,28 @@ def _check_curve(run: CheckedRun) -> None:
     assert np.nansum(curve.y[:-1] * np.diff(curve.x)) == pytest.approx(answers)
 
 
+_CHECKED = re.compile(
+    r"(outage|incident)\..*|load\.users\.(incident_.*|repair_(requests_per_s|latency_s\.p99)|failed_count|requests_per_s)"
+)
+
+
 def _list_compared(run: CheckedRun, *, has_equal_lengths: bool) -> dict[str, float]:
     """Return the values that ``compare`` must derive from a run, without outages that it has not had."""
     values: dict[str, float | None] = {}
+    if cells := run.table.compute_cells(list(range(len(run.rows)))):
+        values |= {"load.users.failed_count": cells.errors, "load.users.requests_per_s": cells.rate_per_s}
     since = [index for index, row in enumerate(run.rows) if any(row.start_s >= fault.start_s for fault in run.triggers)]
     if cells := run.table.compute_cells(since):
-        values |= {"load.users.incident_failed_count": cells.errors, "load.users.incident_latency_s.max": cells.max_s}
+        values |= {"load.users.incident_failed_count": cells.errors}
+        # A latency without a success has no value.
+        values["load.users.incident_latency_s.max"] = cells.max_s if cells.succeeded else None
         if has_equal_lengths:
             values["load.users.incident_requests_per_s"] = cells.rate_per_s
-            values["load.users.incident_latency_s.p99"] = cells.p99_s
+            values["load.users.incident_latency_s.p99"] = cells.p99_s if cells.succeeded else None
     if cells := run.table.compute_cells(run.find_rows("repair")):
         values["incident.repair_s"] = add_up_s(run.list_periods("pangu: repair"), run.duration_s)
         values["load.users.repair_requests_per_s"] = cells.rate_per_s
-        values["load.users.repair_latency_s.p99"] = cells.p99_s
+        values["load.users.repair_latency_s.p99"] = cells.p99_s if cells.succeeded else None
     for period in run.periods:
         if period.kind in ("outage", "leaderless"):
             name = re.sub(r"\W+", "_", period.name.lower())
@@ -259,7 +268,9 @@ def _check_comparison(runs: list[CheckedRun]) -> None:
         (values,) = comparison.runs[label].values()
         compared = {name: values[name] for name in comparison.derived if name in values}
         expected = _list_compared(run, has_equal_lengths=runs[0].duration_s == runs[1].duration_s)
-        expected = {name: 0.0 for name in comparison.derived if name.startswith("outage.")} | expected
+        expected = {name: 0.0 for name in comparison.derived if name.startswith(("outage.", "incident."))} | expected
+        # The oracle has no rule for the other values, which the tests of the table of variants check.
+        compared = {name: value for name, value in compared.items() if _CHECKED.fullmatch(name)}
         assert compared == pytest.approx(expected)
 
 
