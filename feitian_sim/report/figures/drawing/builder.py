@@ -15,7 +15,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 from textwrap import fill
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, cast
 
 import matplotlib
 import numpy as np
@@ -53,6 +53,7 @@ from feitian_sim.report.figures.drawing.style import (
     image,
     paper_style,
 )
+from feitian_sim.report.figures.drawing.time_plot import Span, TimeLine, TimePanel, TimePlot
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, Scale
 
 if TYPE_CHECKING:
@@ -120,6 +121,8 @@ class Drawing(Figure):
 
     name = title = caption = ""
     rows: tuple[Row, ...] = ()
+    #: What the page draws in place of the image; None if the page shows the image.
+    time_plot: TimePlot | None = None
     #: The caller's figure, if the panels were drawn into its axes. It is saved and shown in place of this one.
     host: Figure | None = None
 
@@ -181,6 +184,8 @@ class Panel:
         self.x_scale, self.y_scale = x_scale, y_scale
         self.entries: dict[str, Artist] = {}
         self.curves: list[Line2D] = []
+        self._y_label = y_label
+        self._lines: list[TimeLine] = []
         #: Minimum number of series for a legend: a single series is explained by the label of its axis.
         self.min_named = 2
         axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
@@ -214,6 +219,7 @@ class Panel:
         )
         self.entries.setdefault(label, line)
         self.curves.append(line)
+        self._lines.append(TimeLine(label=label, series=series, style=series_style, steps=steps))
         if series.low is not None and series.high is not None:
             factor = (self.x_scale if spread == "x-band" else self.y_scale).factor
             low, high = series.low / factor, series.high / factor
@@ -233,6 +239,18 @@ class Panel:
             self.builder.mark_hollow("few answers, or failures: bound")
             self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
+
+    def record(self) -> TimePanel:
+        """Return the lines that were drawn, with the label, unit and scale of the y axis."""
+        low, high = self.axes.get_ylim()
+        return TimePanel(
+            name=self.name,
+            label=self._y_label,
+            scale=self.y_scale,
+            axis=cast('Literal["linear", "log", "symlog"]', self.axes.get_yscale()),
+            limits=(low * self.y_scale.factor, high * self.y_scale.factor),
+            lines=tuple(self._lines),
+        )
 
     def mark_bounds(self, line: Line2D, is_bound: Column) -> None:
         """Draw hollow markers on the points of a line that are lower bounds."""
@@ -374,6 +392,9 @@ class FigureBuilder:
         self.mark_rows = 0
         self._marks: dict[str, Artist] = {}
         self._rows: list[Row] = []
+        #: Whether the page draws the figure from its record, and the marked intervals of that record.
+        self.is_time_plot = False
+        self.spans: list[Span] = []
 
     def panel(self, name: str, x_scale: Scale, y_scale: Scale, y_label: str) -> Panel:
         """Create the next panel, filling the grid row by row from the top."""
@@ -431,6 +452,17 @@ class FigureBuilder:
         """Raise ScenarioError if the chosen panels or axes do not match the panels that were drawn."""
         self._layout.select(self._names)
 
+    def _record(self) -> TimePlot:
+        top = self.panels[0]
+        start, end = top.axes.get_xlim()
+        return TimePlot(
+            time_scale=top.x_scale,
+            start_s=start * top.x_scale.factor,
+            end_s=end * top.x_scale.factor,
+            panels=tuple(panel.record() for panel in self.panels if panel.curves),
+            spans=tuple(self.spans),
+        )
+
     def finish(self, name: str, title: str, caption: str) -> Drawing:
         """Place the legends outside the axes, where they cover no data, and make room for them."""
         self.check_choice()
@@ -443,6 +475,8 @@ class FigureBuilder:
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
                 panel.label_narrow_log_axes()
                 panel.abbreviate_millions()
+            if self.is_time_plot:
+                drawing.time_plot = self._record()
             for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
                 _keep_labels_literal(axes)
             marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0

@@ -35,6 +35,7 @@ from feitian_sim.report.figures.drawing.style import (
     Dash,
     paper_style,
 )
+from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
 from feitian_sim.report.figures.drawing.units import Scale, run_time
 
 #: Maximum number of kinds of triggers with their own row in the legend.
@@ -90,6 +91,7 @@ def draw_span(builder: FigureBuilder, data: RunData, start_s: float, end_s: floa
 def draw_time_axis(builder: FigureBuilder, data: TimeSpan) -> None:
     """Give all panels of the figure the same time axis, and shade the warm-up."""
     builder.check_choice()
+    builder.is_time_plot = True
     scale = time_scale(data)
     for panel in builder.panels:
         panel.axes.set_xlim(0, data.duration_s / scale.factor)
@@ -101,6 +103,7 @@ def draw_time_axis(builder: FigureBuilder, data: TimeSpan) -> None:
     if data.warmup_s > 0:
         _shade(builder, "warm-up (not measured)", 0.0, data.warmup_s, ("#DDDDDD", "xxx"))
         builder.note_span("warm-up (not measured)", 0.0, data.warmup_s)
+        builder.spans.append(Span(kind=SpanKind.WARMUP, label="warm-up", start_s=0.0, end_s=data.warmup_s))
 
 
 def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
@@ -127,6 +130,11 @@ def draw_marks(builder: FigureBuilder, timeline: Timeline, from_s: float, until_
     for trigger in triggers:
         end_s = until_s if trigger.end_s is None else min(trigger.end_s, until_s)
         builder.note_span(trigger.kind, trigger.start_s, end_s)
+        if len(timeline.segments) > MAX_SEGMENTS:
+            builder.spans.append(Span(kind=SpanKind.TICK, label=trigger.kind, start_s=trigger.start_s, end_s=end_s))
+        else:
+            kind = SpanKind.LINE if trigger.end_s is None else SpanKind.SHADED
+            builder.spans.append(Span(kind=kind, label=trigger.name, start_s=trigger.start_s, end_s=end_s))
     if len(timeline.segments) > MAX_SEGMENTS:
         _draw_ticks(builder, triggers)
         return

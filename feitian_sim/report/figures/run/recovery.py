@@ -15,6 +15,7 @@ from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import MARK_GREY, SKY, paper_style
 from feitian_sim.report.figures.drawing.time_axis import time_scale
+from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run.loads import RunVariants
 from feitian_sim.report.figures.run.redundancy import levels, redundancy_panel
@@ -83,6 +84,8 @@ def _draw_strips(builder: FigureBuilder, data: RunData, bars: _Bars) -> None:
         axes.broken_barh(spans, (row + 0.7, 0.2), color=colour, linewidth=1.3, zorder=3)
         text = axes.text(0.012, row + 0.46, label, transform=axes.get_yaxis_transform(), fontsize=6.5, zorder=4)
         text.set_bbox({"facecolor": "white", "linewidth": 0, "pad": 0.4})
+        for bar_start_s, bar_end_s in zip(start_s.tolist(), end_s.tolist(), strict=True):
+            builder.spans.append(Span(kind=SpanKind.STRIP, label=label, start_s=bar_start_s, end_s=bar_end_s))
         builder.note(panel, label, Series(start_s, np.full(len(periods), float(row)), start_s, end_s))
     axes.set(ylim=(len(bars) + 0.1, 0), yticks=[])
     axes.grid(visible=False)
