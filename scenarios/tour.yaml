@@ -11,6 +11,8 @@ cluster:
   # Small disks, so that they are half full and their repair still fits into the run.
   machine: {cores: 12, memory: 48GiB, disks: 2, disk: {capacity: 3GB}, nic: 10Gbit/s}
   network: {kind: tree, oversubscription: 4}
+  # Records disk use, CPU and degraded chunks of each machine, for the console. It changes no result.
+  sample_machines: ["*"]
 
 # The leader of the coordination service is in the rack that will fail, so Paxos must elect another.
 nuwa: {first_leader: {rack: r3}}
