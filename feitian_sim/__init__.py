@@ -29,7 +29,7 @@ A parameter has the same meaning in every function that takes it:
 ``data``
     A folder of published traces.
 ``figures``
-    Whether to write the figures and report.html too.
+    Whether to write the figures and HTML pages too.
 ``fresh``
     Whether to simulate all runs again, even if the results folder has them.
 

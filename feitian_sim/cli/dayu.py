@@ -14,7 +14,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_table, quantity, shown_path
+from feitian_sim.cli.output import print_footer, print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
@@ -270,12 +270,11 @@ def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
 def _print_run(directory: Path) -> None:
     """Print the report of the run."""
     from feitian_sim.report.build import build_report
-    from feitian_sim.report.formats.terminal import format_footer, format_screen
+    from feitian_sim.report.formats.terminal import format_screen
 
     report = build_report(directory)
-    page = directory / "report.html"
     click.echo(f"\n{format_screen(report)}")
-    click.echo(format_footer(report, shown_path(directory), shown_path(page) if page.is_file() else None))
+    print_footer(report, directory)
 
 
 def _document(found: RolloutResult) -> dict[str, Any]:

@@ -53,18 +53,20 @@ def open_in_browser(address: str) -> None:
         click.echo(f"no browser was found: open {address}", err=True)
 
 
-@click.command("explore", cls=ResultsCommand, short_help="Inspect a run in the browser: racks, plots, facts and stories.")
+@click.command(
+    "explore", cls=ResultsCommand, short_help="Inspect a run in the browser: racks, plots, events and stories."
+)
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
-@run_and_span("the facts")
+@run_and_span("the events")
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: console.html in DIR.")
 @click.option("--no-open", is_flag=True, help="Only write the file.")
 def explore_command(directory: Path, run: int, from_s: float, to_s: float, output: Path | None, no_open: bool) -> None:
     """Write the console of the results folder DIR as one HTML file that works offline, and open it.
 
-    It shows the racks of machines at any time of the run, the plots with the faults, the facts, and the story of each
+    It shows the racks of machines at any time of the run, the plots with the faults, the events, and the story of each
     machine, chunk, job, partition, request and alarm. The key ? on the page lists its keys.
 
-    Disk use over time, CPU use and missing replicas of single machines are recorded by feitian run FILE --set
+    Disk use over time, CPU use and degraded chunks of single machines are recorded by feitian run FILE --set
     'cluster.sample_machines=["*"]', which leaves the digest as it is.
     """
     from feitian_sim.cli.output import shown_path

@@ -56,7 +56,7 @@ file = click.argument("file", type=click.Path(path_type=Path))
 directories = click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 as_json = click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 quiet = click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
-no_figures = click.option("--no-figures", is_flag=True, help="Draw no figures and write no report.html.")
+no_figures = click.option("--no-figures", is_flag=True, help="Draw no figures and write no HTML pages.")
 data = click.option(
     "--data",
     multiple=True,

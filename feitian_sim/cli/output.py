@@ -40,6 +40,18 @@ def is_piped() -> bool:
         return False
 
 
+def print_footer(report: Report, directory: Path) -> None:
+    """Print the last lines of a screen: the pages in the results folder ``directory``, and the commands to use next."""
+    from feitian_sim.experiments.results.ownership import CONSOLE_FILE
+    from feitian_sim.report.formats.terminal import format_footer
+
+    def show_if_present(name: str) -> str | None:
+        return shown_path(directory / name) if (directory / name).is_file() else None
+
+    page = show_if_present("report.html")
+    click.echo(format_footer(report, shown_path(directory), page, console=show_if_present(CONSOLE_FILE)))
+
+
 def shown_path(path: Path) -> str:
     """A path relative to the current directory, if it is below it."""
     try:

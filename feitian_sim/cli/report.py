@@ -38,7 +38,7 @@ FORMATS = ("svg", "pdf", "png")
 def report_command(
     directories: tuple[Path, ...], figures_only: bool, formats: tuple[str, ...], width_in: float | None
 ) -> None:
-    """Write report.html and all figures into each results folder DIR."""
+    """Write report.html, all figures and a run's console.html into each results folder DIR."""
     from feitian_sim.report.render import render, report
 
     for directory in directories:

@@ -19,7 +19,7 @@ from feitian_sim.cli.study import start
 @click.option("--keep-going", is_flag=True, help="Skip rows of traces that cannot be read, and count them.")
 @click.option("--baseline", is_flag=True, help="Also run without the faults, and show both in the figures.")
 def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, baseline: bool, **given: Any) -> ExitCode:
-    """Run the scenario FILE and write results/<name>-<hash>: tables, summary, figures, report.html.
+    """Run the scenario FILE and write results/<name>-<hash>: tables, summary, figures, report.html, console.html.
 
     Repeating the command simulates only the runs that are missing. With another seed, other settings or changed input
     files the results go to another folder, such as results/<name>-seed2-runs5-<hash>. The exit code is 1 when an

@@ -8,10 +8,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-import click
-
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import is_piped, print_json, print_report, print_table, quantity, shown_path
+from feitian_sim.cli.output import is_piped, print_footer, print_json, print_report, print_table, quantity
 from feitian_sim.cli.progress import showing_step, shown_progress
 from feitian_sim.cli.untrusted_input import print_message
 
@@ -72,7 +70,6 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     from feitian_sim.api.execution import execution_of
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.build import build_report
-    from feitian_sim.report.formats.terminal import format_footer
 
     as_json = given["as_json"]
     progress = ExitStack()
@@ -109,8 +106,7 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     if as_json:
         print_json(result.as_json())
     elif report is not None:
-        page = result.directory / "report.html"
-        click.echo(format_footer(report, shown_path(result.directory), shown_path(page) if page.is_file() else None))
+        print_footer(report, result.directory)
     if result.outcome == "unknown":
         return ExitCode.REJECTED
     return ExitCode.SOME_FAILED if result.failures else ExitCode.FAILED if result.outcome == "missed" else ExitCode.DONE

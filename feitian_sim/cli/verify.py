@@ -21,7 +21,7 @@ from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> ExitCode:
     """Repeat the study of each results folder DIR, and compare digests, facts and summaries; exit code 1 if they differ.
 
-    Figures and report.html are not compared: `feitian report DIR` writes them again from the verified results.
+    Figures and HTML pages are not compared: `feitian report DIR` writes them again from the verified results.
 
     If the scenario in DIR names Python code, or files outside DIR and the data folders, these are listed and nothing is
     run without --trust.
@@ -68,7 +68,7 @@ def _verified(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
             names = dict.fromkeys(
                 "figures/" if name.startswith("figures/") else name for name in verification.uncompared_files
             )
-            print_message(f"not compared: {', '.join(names)}; `feitian report` writes the figures and report.html again")
+            print_message(f"not compared: {', '.join(names)}; `feitian report` writes the figures and pages again")
         if verification.status == "interrupted":
             click.echo("the study is marked as interrupted: it can have finished runs, but no summary and no verdict")
         elif verification.status == "incomplete" and not verification.ok:

@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.confinement import write_file
+from feitian_sim.experiments.studies.run import Run
 from feitian_sim.report.build import build_report
+from feitian_sim.report.console.page import write_default_page
 from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.figures.drawing.style import DRAWN
 from feitian_sim.report.formats.html import PAGE_FILE, format_page
@@ -20,7 +23,7 @@ def render(folder: str | Path, formats: Sequence[str] = DRAWN, width_in: float |
 
 
 def report(folder: str | Path, formats: Sequence[str] | None = None) -> list[Path]:
-    """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths.
+    """Write the figures, a run's ``console.html`` and ``report.html`` of a results folder; returns the paths.
 
     Without ``formats``, all figures are written as SVG, and the main ones also as PNG.
     """
@@ -31,7 +34,13 @@ def report(folder: str | Path, formats: Sequence[str] | None = None) -> list[Pat
     for drawing in gallery.drawings:
         default_formats = DRAWN if drawing in gallery.drawings[: content.png_count] else ("svg",)
         paths += drawing.save(folder / "figures", default_formats if formats is None else formats)
-    return [*paths, write_file(folder, PAGE_FILE, format_page(content, gallery))]
+    try:
+        # The console comes first, because the page links it if it exists.
+        if kind_of(folder) is Run:
+            paths += write_default_page(folder)
+    finally:
+        paths.append(write_file(folder, PAGE_FILE, format_page(content, gallery)))
+    return paths
 
 
 def _draw(content: Report, width_in: float | None) -> Gallery:

@@ -40,11 +40,15 @@ class RequestRows(NamedTuple):
 
 
 class FactLookup:
-    """Finds facts in one run's folder. Methods raise ScenarioError if nothing matches."""
+    """Finds facts in one run's folder. Methods raise ScenarioError if nothing matches.
 
-    def __init__(self, run_folder: Path) -> None:
+    A caller that has read all tables of the run passes them as ``tables``, by kind, and no file is read again.
+    """
+
+    def __init__(self, run_folder: Path, tables: Mapping[str, Mapping[str, Column]] | None = None) -> None:
         self._folder = run_folder / "facts"
-        self._read: dict[str, Mapping[str, Column]] = {}
+        self._tables = tables
+        self._read = dict(tables or {})
 
     def fact(self, name: str) -> RecordedFact:
         """Find a fact by its name, which has the form ``kind:row``."""
@@ -152,6 +156,8 @@ class FactLookup:
     @cached_property
     def _kinds(self) -> dict[str, frozenset[str]]:
         """The columns of each table."""
+        if self._tables is not None:
+            return {kind: frozenset(columns) for kind, columns in self._tables.items()}
         import pyarrow.parquet as pq
 
         paths = sorted(self._folder.glob("*.parquet"))

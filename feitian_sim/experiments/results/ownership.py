@@ -11,10 +11,13 @@ from typing import Any
 from feitian_sim.experiments.results.confinement import confined, folders_with, list_files, remove_files
 from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, describe_file, file_hash
 
+#: The console of run 0.
+CONSOLE_FILE = "console.html"
 _MALFORMED = (OSError, ValueError, LookupError, TypeError, AttributeError)
 #: Files that the simulator writes without recording a hash, or again afterwards, and its temporary files.
 _UNHASHED = re.compile(
-    rf"{MANIFEST}|{PLAN}|report\.html|runs/(.*/)?\.run=[^/]*/.*|(.*/)?\.[^/]*\.(json|csv|yaml|html|svg|png)\.partial"
+    rf"{MANIFEST}|{PLAN}|(report|console)\.html|runs/(.*/)?\.run=[^/]*/.*"
+    r"|(.*/)?\.[^/]*\.(json|csv|yaml|html|svg|png)\.partial"
 )
 _RUN_RESULT = re.compile(r"runs/(.*/)?(DONE|summary\.json|event[\w-]*\.parquet|facts/[^/]*\.parquet|answers/[^/]*\.csv)")
 _PRESENTATION = re.compile(r"figures/.*|report\.html|console(-\d+)?\.html|trace(-\d+)?\.pftrace|[^/]*\.wfformat\.json")

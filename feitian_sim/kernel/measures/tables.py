@@ -225,6 +225,11 @@ def read_columns(path: Path) -> dict[str, Column]:
     return {name: _from_arrow(table.column(name).combine_chunks()) for name in table.column_names}
 
 
+def count_rows(path: Path) -> int:
+    """Return the number of rows of a Parquet file, from its metadata."""
+    return int(_opened(path).metadata.num_rows)
+
+
 def open_columns(path: Path, check: Callable[[], None] = lambda: None) -> Mapping[str, Column]:
     """The columns of a Parquet file; those of a long table are read on demand, each after a call of ``check``."""
     file = _opened(path)

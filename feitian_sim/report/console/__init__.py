@@ -1,7 +1,7 @@
 """Console: the interactive page for replaying and inspecting a run.
 
-``feitian explore`` writes it as one file (:mod:`.page`). ``feitian dayu serve`` serves the same page while a rollout
-waits for the operator's approval (:mod:`.server`, :mod:`.gate`).
+``feitian run`` and ``feitian explore`` write it as one file (:mod:`.page`). ``feitian dayu serve`` serves the same page
+while a rollout waits for the operator's approval (:mod:`.server`, :mod:`.gate`).
 
 Python decides what is shown: the views of machines (:mod:`..machine_views`), the curves (:mod:`..curves`) and the facts
 (:mod:`.fact_tables`). Their columns are packed into one compressed block (:mod:`.packing`). The scripts in ``static/``

@@ -16,8 +16,12 @@ import numpy as np
 
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
 from feitian_sim.experiments.answer.triggers import fault_windows
-from feitian_sim.experiments.results.confinement import child, output_file
+from feitian_sim.experiments.results.confinement import child, output_file, write_file
+from feitian_sim.experiments.results.ownership import CONSOLE_FILE
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.store import StagedFolder
 from feitian_sim.kernel.measures.request_bins import binned_kinds
+from feitian_sim.kernel.measures.tables import count_rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
@@ -29,6 +33,8 @@ from feitian_sim.report.data.stored_run import NotRecorded, StoredRun
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 MAX_FACTS = 1_500_000
 MAX_BLOCK_BYTES = 18_000_000
+#: A run with more facts gets a console only from ``feitian explore``, because writing it takes seconds.
+MAX_FACTS_BY_DEFAULT = 250_000
 _SCRIPTS = ("words", "columns", "facts", "address", "racks", "timebar", "plots", "list", "story", "gate", "main")
 
 
@@ -48,10 +54,24 @@ def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, 
     """
     run.check_span(from_s, to_s)
     found = document(run, from_s, to_s)
-    path = output or child(run.results.directory, f"console{f'-{run.number}' if run.number else ''}.html")
+    path = output or child(run.results.directory, f"console-{run.number}.html" if run.number else CONSOLE_FILE)
     with output_file(path) as file:
         file.write(html(found).encode())
     return Written(path, tuple(found["notices"]))
+
+
+def write_default_page(folder: Path) -> list[Path]:
+    """Write the console of run 0 into the results folder of a run, and return its path.
+
+    Return no path if the study was interrupted, has no finished run, or run 0 has too many facts. Raises
+    EnvironmentFailure or OSError.
+    """
+    results = Results(folder)
+    if results.interrupted or not results.run_folders:
+        return []
+    if sum(map(count_rows, results.run_folders[0].glob("facts/*.parquet"))) > MAX_FACTS_BY_DEFAULT:
+        return []
+    return [write_file(folder, CONSOLE_FILE, html(document(StoredRun(folder))))]
 
 
 def html(found: dict[str, Any] | None) -> str:
@@ -90,7 +110,9 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
     if run.results.interrupted:
         notices.append("The experiment was interrupted. This run of it is complete.")
     if (runs := len(run.results.digests)) > 1:
-        notices.append(f"This page shows one of {runs:,} runs: --run {run.number}. The folder has --run 0 to {runs - 1}.")
+        notices.append(
+            f"This page shows run {run.number} of {runs:,}. For another, use feitian explore --run 0 to {runs - 1}."
+        )
     if binned_kinds(run.facts):
         notices.append(
             "The batched model records latency histograms, not single requests. The plots of requests show means over "
@@ -98,13 +120,13 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
         )
     if from_s > 0 or to_s < run.duration_s:
         span = f"{format_seconds(from_s)} to {format_seconds(min(to_s, run.duration_s))}"
-        notices.append(f"The list and the stories have the facts from {span}.")
+        notices.append(f"The list and the stories have the events from {span}.")
     cut = [kind for kind in wanted if len(kept[kind]) < len(wanted[kind])]
     if cut:
         notices.append(
-            f"The list and the stories have {sum(map(len, kept.values())):,} of {wanted_count:,} facts: of "
+            f"The list and the stories have {sum(map(len, kept.values())):,} of {wanted_count:,} events: of "
             f"{', '.join(cut)} only a part, failures and slow requests first. Racks and plots are made of all. For all "
-            "facts of a shorter time, use feitian explore with --from and --to."
+            "events of a shorter time, use feitian explore with --from and --to."
         )
     return _about(run) | packed | {"notices": notices, "block": block}
 
@@ -114,7 +136,11 @@ def _about(run: StoredRun) -> dict[str, Any]:
     faults = fault_windows(run.tables, run.duration_s)
     cuts_s = read_timeline(run.tables).cuts_s
     is_alone = len(run.results.digests) == 1
-    reason = ["feitian", "why", _from_here(run.results.directory), *(["--run", str(run.number)] if run.number else [])]
+    folder = run.results.directory
+    if folder.suffix == ".partial":
+        # A study writes its pages before its folder gets the final name.
+        folder = folder.with_name(StagedFolder.final_name(folder))
+    reason = ["feitian", "why", _from_here(folder), *(["--run", str(run.number)] if run.number else [])]
     return {
         "name": data.name,
         "question": data.question,

@@ -32,8 +32,8 @@ _WINDOW_REQUESTS = 20
 _MIN_WINDOWS, _MAX_WINDOWS = 60, 240
 #: Maximum number of points of a curve. A longer curve is downsampled to the maximum of each window.
 _MAX_POINTS = 1200
-_SHORT_CHUNKS, _SHORT_STRIPES = "Chunks with missing replicas", "Stripes and chunks with missing pieces"
-_FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Slowest request")
+_SHORT_CHUNKS, _SHORT_STRIPES = "Chunks degraded", "Stripes and chunks degraded"
+_FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Max latency")
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,8 +119,8 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
         in_flight[load] = _count_in_flight(requests, edges)
     yield Curves("Requests served", "/s", edges[:-1], served)
     yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
-    yield Curves("Slowest request", "s", edges[:-1], slowest, is_log=True)
-    yield Curves("Median latency", "s", edges[:-1], medians, is_log=True)
+    yield Curves("Max latency", "s", edges[:-1], slowest, is_log=True)
+    yield Curves("p50 latency", "s", edges[:-1], medians, is_log=True)
     yield Curves("Requests in flight", "", edges[:-1], in_flight)
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
 from typing import NamedTuple
@@ -64,10 +65,7 @@ class Changes(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """A per-machine quantity over time, with a list of changes for each option that the user can choose.
-
-    ``choices`` is empty if the run did not record the required facts.
-    """
+    """A per-machine quantity over time, with a list of changes for each option that the user can choose."""
 
     id: str
     title: str
@@ -96,14 +94,14 @@ def listed_changes(rows: Iterable[tuple[int, float, int]]) -> Changes:
 
 
 def views_of(run: StoredRun) -> list[View]:
-    """All views of a run."""
-    found = []
+    """Return the state of the machines, then each other view for which the run has data."""
+    views = [View("state", "State", _ABOUT_STATE, choices={"": states(run)}, categories=STATES)]
     for name, title, about, build in _VIEWS:
-        try:
-            found.append(build(run, View(name, title, about)))
-        except NotRecorded as error:
-            found.append(View(name, title, about, note=str(error)))
-    return found
+        with suppress(NotRecorded):
+            view = build(run, View(name, title, about))
+            if any((changes.values != UNKNOWN).any() for changes in view.choices.values()):
+                views.append(view)
+    return views
 
 
 def states(run: StoredRun) -> Changes:
@@ -141,10 +139,6 @@ def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]
                 yield window.end_s, window.target, _UNDER_FAULT, str(number), False
 
 
-def _state(run: StoredRun, view: View) -> View:
-    return replace(view, choices={"": states(run)}, categories=STATES)
-
-
 def _places(run: StoredRun, names: Column) -> Ints:
     return np.fromiter(map(run.machines.__getitem__, names.tolist()), np.int64, len(names))
 
@@ -155,8 +149,6 @@ def _shares(parts: Column, wholes: Column) -> Ints:
 
 def _sampled(run: StoredRun, used: str, installed: str) -> Changes:
     """Return each machine's sampled ``used`` column as a share of its ``installed`` capacity."""
-    if "hardware.machine_use" not in run.facts:
-        raise NotRecorded(f"This run has no samples of single machines. Run it again with {SAMPLE_OPTION}")
     names, amounts = run.columns("hardware.machine_installed", "machine", installed)
     wholes = np.zeros(len(run.machines))
     wholes[_places(run, names)] = amounts
@@ -169,7 +161,7 @@ def _disk(run: StoredRun, view: View) -> View:
     if "hardware.machine_use" in run.facts:
         return replace(view, choices={"": _sampled(run, "disk_bytes", "disk_bytes")}, unit="%")
     times_s, names, used, capacity = run.columns("hardware.disk_use", "time_s", "machine", "used_bytes", "capacity_bytes")
-    note = f"Known only at the start and at the end. For the time between, run it again with {SAMPLE_OPTION}"
+    note = f"Known only at the start and the end. To sample disk use, CPU and degraded chunks, run with {SAMPLE_OPTION}"
     changes = changes_of(_places(run, names), times_s, _shares(used, capacity))
     return replace(view, choices={"": changes}, unit="%", note=note)
 
@@ -179,22 +171,14 @@ def _cpu(run: StoredRun, view: View) -> View:
 
 
 def _missing(run: StoredRun, view: View) -> View:
-    if "pangu.redundancy" not in run.facts:
-        raise NotRecorded("This scenario has no file system: it has no section pangu.")
-    if "pangu.short_chunks" not in run.facts:
-        if "hardware.machine_use" in run.facts:
-            raise NotRecorded("The chunks on single machines are sampled only with pangu.model: explicit.")
-        raise NotRecorded(f"This run has no samples of the chunks on single machines. Run it again with {SAMPLE_OPTION}")
     times_s, names, chunks = run.columns("pangu.short_chunks", "time_s", "server", "chunks")
     return replace(view, choices={"": changes_of(_places(run, names), times_s, chunks)}, unit="chunks")
 
 
 def _version(run: StoredRun, view: View) -> View:
     first = dict(run.rows("dayu.role_listed", "role", "version"))
-    if not first:
-        raise NotRecorded("This scenario has no versions: it has no section dayu.")
-    if not run.roles:
-        raise NotRecorded("This result is older, and does not say where each role runs: run the scenario again.")
+    if not first or not run.roles:
+        return view
     installed = list(run.rows("dayu.installed", "time_s", "machine", "role", "version", "error"))
     old = [version for version in dict.fromkeys(first.values()) if version]
     new = sorted({row[3] for row in installed}.difference(old), key=natural_order)
@@ -233,7 +217,7 @@ def _modules(roles: Iterable[str]) -> list[str]:
 
 def _alarms(run: StoredRun, view: View) -> View:
     if "shennong.watched" not in run.facts:
-        raise NotRecorded("Nothing watches this run: add rules under shennong.rules to the scenario.")
+        return view
     fired = [(*row, 1) for row in run.rows("shennong.alarm_fired", "time_s", "subject")]
     over = [(*row, -1) for row in run.rows("shennong.alarm_resolved", "time_s", "subject")]
     firing = [0] * len(run.machines)
@@ -246,8 +230,8 @@ def _alarms(run: StoredRun, view: View) -> View:
     return replace(view, choices={"": listed_changes(rows)}, categories=categories)
 
 
+_ABOUT_STATE = "The true state of each machine, whatever the masters know."
 _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
-    ("state", "State", "The true state of each machine, whatever the masters know.", _state),
     ("disk", "Disk use", "Bytes on the disks of each machine, as a share of their capacity.", _disk),
     (
         "processor",
@@ -257,8 +241,8 @@ _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
     ),
     (
         "missing",
-        "Missing replicas",
-        "Chunks on each machine that are missing a replica, or a piece of their stripe.",
+        "Chunks degraded",
+        "Chunks on each machine that are missing a replica, or a shard of their stripe.",
         _missing,
     ),
     ("version", "Version", "The version that the processes of each machine run.", _version),

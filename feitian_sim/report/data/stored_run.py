@@ -100,7 +100,7 @@ class StoredRun:
     @cached_property
     def requests(self) -> list[RequestRows]:
         """The ended requests of each workload."""
-        return FactLookup(self.made.folder).requests()
+        return FactLookup(self.made.folder, self.facts).requests()
 
     @cached_property
     def roles(self) -> dict[str, list[str]]:

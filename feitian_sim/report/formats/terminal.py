@@ -60,10 +60,15 @@ def format_summary(report: Report) -> str:
     return _join_paragraphs(_format_sections(report.summary, WIDTH), is_coloured=False)
 
 
-def format_footer(report: Report, directory: str, page: str | None) -> str:
-    """Return a blank line, the path of the ``page`` or else of the results, and the links. Paths are never wrapped."""
+def format_footer(report: Report, directory: str, page: str | None, console: str | None = None) -> str:
+    """Return a blank line, the path of the ``page`` or else of the results, and the links.
+
+    The path of the ``console`` replaces the command that would write it. Paths are never wrapped.
+    """
     targets = {"Report": page} if page else {"Results": directory}
     targets |= {link.label: link.target.replace("{directory}", directory) for link in report.links}
+    if console:
+        targets["Explore"] = console
     return "".join(f"\n{label:<{_MARGIN}}{target}" for label, target in targets.items()).translate(ESCAPES)
 
 

@@ -78,7 +78,7 @@ def test_the_slider_moves_racks_plots_and_list(page: Any, day: Results):
     assert "rack-power-loss r7" in page.inner_text("#present")
     slide(page, 100)
     short = day.table("pangu.redundancy").query("time_s == 100 and missing == 1").chunks.item()
-    assert page.locator(".plot", has_text="Chunks with missing replicas").locator("b").first.inner_text() == str(short)
+    assert page.locator(".plot", has_text="Chunks degraded").locator("b").first.inner_text() == str(short)
     assert page.inner_text(".row.last .time") <= "1:40.000" <= page.locator(".row.later .time").first.inner_text()
     lefts = page.locator(".cursor").evaluate_all("(all) => all.map((one) => one.offsetLeft / one.parentNode.offsetWidth)")
     assert lefts == pytest.approx([100 / 240] * page.locator(".plot").count(), abs=0.01)
@@ -91,7 +91,7 @@ def test_the_slider_moves_racks_plots_and_list(page: Any, day: Results):
     page.get_by_role("button", name="Alarms").click()
     slide(page, 145)
     assert machines(page, "yellow") == rack
-    for name in ("Disk use", "CPU", "Missing replicas"):
+    for name in ("Disk use", "CPU", "Chunks degraded"):
         page.get_by_role("button", name=name).click()
         assert len(machines(page, "empty")) == 2, "only the machines of clients are not sampled"
 
@@ -109,7 +109,7 @@ def test_the_filters_count_what_the_tables_count(page: Any, day: Results):
     page.fill("#filter-text", f"source={machine} copies_left=2")
     expect_count(page, ((repairs.source == machine) & (repairs.copies_left == 2)).sum())
     page.fill("#filter-text", "nothing(like[this")
-    expect(page.locator("#rows")).to_contain_text("No fact passes these filters")
+    expect(page.locator("#rows")).to_contain_text("No event passes these filters")
     page.click("#clear")
     page.select_option("#filter-kind", "ace.page")
     page.fill("#filter-text", "PRODUCT")
@@ -172,7 +172,7 @@ def test_the_keyboard_reaches_everything_and_the_address_holds_the_view(page: An
     assert page.is_visible("#unzoom")
     for key in ("f", "ArrowDown", "Enter"):
         page.keyboard.press(key)
-    assert page.inner_text("#story h2").startswith("Fact ")
+    assert page.inner_text("#story h2").startswith("Event ")
     for key in ("Escape", "Home", "Space"):
         page.keyboard.press(key)
     assert page.is_hidden("#story")
@@ -184,9 +184,11 @@ def test_a_wrong_address_and_a_view_without_facts_leave_no_blank_page(page: Any,
     assert invoke(["explore", str(results.directory), "--no-open"]) == ExitCode.DONE
     for story in ("machine:x", "request:x:1", "alarm:", "fault:", "partition:", "fact:", "chunk:"):
         show(page, console(results), f"t=x&view=processor&zoom=5-1&machine=(&story={story}")
-        assert "no fact about it" in page.inner_text("#story") or story == "machine:x"
+        assert "no event about it" in page.inner_text("#story") or story == "machine:x"
+    assert page.locator("#views button").all_inner_texts() == ["State", "Disk use"]
+    assert len(machines(page, "neutral")) >= 4
+    page.get_by_role("button", name="Disk use").click()
     assert """--set 'cluster.sample_machines=["*"]'""" in page.inner_text("#view-note")
-    assert len(machines(page, "empty")) >= 4
 
 
 def test_a_mark_counts_the_faults_under_it_and_an_old_value_says_its_time(page: Any, coded: Path, tmp_path: Path):

@@ -56,12 +56,10 @@ def test_bad_input_is_rejected_with_what_is_wrong(
     assert not list(copy.glob("*console*"))
 
 
-def test_a_view_of_an_older_table_says_so_and_the_others_work(copy: Path):
+def test_a_view_of_an_older_table_is_hidden_and_the_others_work(copy: Path):
     path = copy / FACTS / "hardware.machine_use.parquet"
     write_columns(path, {name: column for name, column in read_columns(path).items() if name != "cores"})
-    notes = {view["id"]: view["note"] for view in page.document(StoredRun(copy))["views"]}
-    assert "has no column cores, so the result is older" in notes["processor"]
-    assert notes["disk"] == ""
+    assert [view["id"] for view in page.document(StoredRun(copy))["views"]] == ["state", "disk", "missing"]
 
 
 def test_a_run_of_a_comparison_has_the_verdict_of_its_variant_and_names_the_others(tmp_path: Path):
@@ -76,7 +74,7 @@ def test_a_run_of_a_comparison_has_the_verdict_of_its_variant_and_names_the_othe
     for number, held in ((1, True), (2, False)):
         found = page.document(StoredRun(folder, number))
         assert found["expectations"] == [{"text": "faults.injected_count == 0", "held": held, "runs": 2}]
-        assert f"one of 4 runs: --run {number}" in found["notices"][0]
+        assert f"run {number} of 4" in found["notices"][0]
 
 
 def test_a_loss_between_two_samples_is_plotted(small: Path):
@@ -105,7 +103,7 @@ def test_too_many_facts_are_thinned_and_it_is_said(
     monkeypatch.setattr(page, "MAX_FACTS", 600)
     assert invoke(["explore", str(copy)]) == ExitCode.DONE
     notice = capsys.readouterr().err
-    assert f"600 of {whole['facts']['times']['count']:,} facts" in notice
+    assert f"600 of {whole['facts']['times']['count']:,} events" in notice
     assert "pangu.operation" in notice
     assert "--from and --to" in notice
     part = page.document(StoredRun(copy))

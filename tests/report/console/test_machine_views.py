@@ -57,7 +57,7 @@ def test_a_stripe_that_lacks_a_piece_is_shown_on_all_its_machines(coded: Path):
 
 def test_the_repair_traffic_of_a_code_has_what_was_read(coded: Path):
     curves = {curve.title: curve for curve in curves_of(StoredRun(coded))}
-    assert "Stripes and chunks with missing pieces" in curves
+    assert "Stripes and chunks degraded" in curves
     rates = curves["Repair traffic"].values
     # A piece is written after its six sources have been read, and some are still being read at the end.
     read, written = rates["read for repairs"].cumsum(), rates["repairs"].cumsum()
@@ -80,10 +80,8 @@ def test_samples_leave_the_digest_and_a_run_without_them_names_the_option(small:
     plain = feitian_sim.run(small.parent / "small.yaml", overrides=["cluster.sample_machines=null"], output=tmp_path)
     assert plain.digest == feitian_sim.load(small).digest
     views = {view.id: view for view in views_of(StoredRun(plain.directory))}
-    assert all(views[name].note.endswith(SAMPLE_OPTION) for name in ("disk", "processor", "missing"))
-    assert [name for name, view in views.items() if view.choices] == ["state", "disk"]
-    assert "dayu" in views["version"].note
-    assert "shennong.rules" in views["alarms"].note
+    assert list(views) == ["state", "disk"]
+    assert views["disk"].note.endswith(SAMPLE_OPTION)
     sampled = next(view for view in views_of(StoredRun(small)) if view.id == "disk")
     assert at(sampled.choices[""], 0) == at(views["disk"].choices[""], 0)
 
@@ -95,7 +93,7 @@ def test_curves_count_every_request_and_those_that_had_not_ended(small: Path):
     assert served.values["users"].sum() * served.times_s[1] == pytest.approx(results.table("pangu.operation").ok.sum())
     waiting = results.table("run.unfinished").query("load == 'users' and ends_as == 'pangu.operation'")
     assert curves["Requests in flight"].values["users"][-1] >= len(waiting) > 0
-    assert curves["Slowest request"].values["users"][-1] >= 100 - waiting.start_s.min()
+    assert curves["Max latency"].values["users"][-1] >= 100 - waiting.start_s.min()
     assert {label: y.max() for label, y in curves["Machines in trouble"].values.items()} == {
         "down": 1, "cut off": 3, "disk failed": 1, "under a fault": 1,
     }  # fmt: skip

@@ -13,7 +13,7 @@ class FactList {
     this.visible = 12;
     this.first = 0;
     const parts = [...new Set(facts.kinds.map((kind) => kind.part))];
-    $("filter-part").append(new Option("All parts", ""), ...parts.map((part) => new Option(part, part)));
+    $("filter-part").append(new Option("All systems", ""), ...parts.map((part) => new Option(part, part)));
     const racks = new Set(run.machines.map((name) => name.split("/")[0]));
     $("machine-names").append(...[...racks, ...run.machines].map((name) => new Option(name, name)));
     for (const key of FILTERS) {
@@ -118,7 +118,7 @@ class FactList {
       return element("div", attributes, element("span", { class: "time" }, clock(facts.times[fact], 3)), kindOf(facts, fact), fieldsOf(this.page, fact, -1));
     });
     const hint = address.shown.level === "all" ? "" : " Choose Everything to search samples and requests too.";
-    $("rows").replaceChildren(...(rows.length ? rows : [element("p", { class: "soft" }, `No fact passes these filters.${hint}`)]));
+    $("rows").replaceChildren(...(rows.length ? rows : [element("p", { class: "soft" }, `No event passes these filters.${hint}`)]));
     $("list").setAttribute("aria-activedescendant", this.chosen === undefined ? "" : `fact-${this.chosen}`);
   }
 }

@@ -34,7 +34,7 @@ function showHeader({ run }) {
   const isAll = held === run.expectations.length;
   const { runs } = run.expectations[0];
   const over = runs > 1 ? ` over ${plural(runs, "run")}` : "";
-  $("verdict").textContent = `${isAll ? "✓" : "✕"} ${held} of ${plural(run.expectations.length, "expectation")} held${over}`;
+  $("verdict").textContent = `${isAll ? "✓" : "✕"} ${held} of ${plural(run.expectations.length, "expectation")} passed${over}`;
   $("verdict").title = run.expectations.map((one) => `${one.held ? "✓" : "✕"} ${one.text}`).join("\n");
   $("verdict").classList.add(isAll ? "good" : "bad");
 }

@@ -54,7 +54,8 @@ class Plots {
   draw() {
     const { run } = this.page;
     for (const { chart } of this.drawn) chart.destroy();
-    $("plots").replaceChildren(run.plots.length ? "" : element("p", { class: "aside" }, "This run has no faults, requests or samples to plot."));
+    $("plots").replaceChildren();
+    $("plots-card").hidden = !run.plots.length;
     const style = getComputedStyle(document.documentElement);
     const size = this.size;
     this.drawn = run.plots.map((plot) => this.plot(plot, (name) => style.getPropertyValue(`--${name}`), size));

@@ -145,7 +145,7 @@ class Racks {
     const swatch = (tone, sign) => element("i", { class: "swatch", "data-tone": tone }, sign);
     this.entries = view.categories.map(({ label, tone, sign }) => element("span", {}, swatch(tone, sign), `${label}:`, element("b")));
     const legend = [...this.entries];
-    if (this.choice && !view.categories.length) {
+    if (!view.categories.length) {
       const shades = Array.from({ length: SHADES }, (_, shade) => swatch(`s${shade}`));
       legend.push(element("span", { class: "ramp" }, "0 ", shades, ` ${valueText(view, this.choice.maximum)}`));
     }
@@ -162,7 +162,7 @@ class Racks {
     const down = state.categories.findIndex((one) => one.label === "down");
     const counts = view.categories.map(() => 0);
     this.cells.forEach((cell, place) => {
-      const value = choice ? valueAt(block, choice, place, time) : UNKNOWN;
+      const value = valueAt(block, choice, place, time);
       let tone = "empty";
       let sign = "";
       if (value !== UNKNOWN && counts.length) {
@@ -173,7 +173,7 @@ class Racks {
         tone = `s${Math.ceil(((SHADES - 1) * value) / Math.max(choice.maximum, 1))}`;
         if (this.showsNumbers && value) sign = view.unit === "%" ? `${rounded(value / 100, value < 100 ? 1 : 2)}%` : rounded(value);
       }
-      const isDown = view !== state && state.choices.length > 0 && valueAt(block, state.choices[0], place, time) === down;
+      const isDown = view !== state && valueAt(block, state.choices[0], place, time) === down;
       if (cell.isDown !== isDown) cell.classList.toggle("down", (cell.isDown = isDown));
       if (cell.tone !== tone) cell.dataset.tone = cell.tone = tone;
       if (cell.sign !== sign) cell.dataset.sign = cell.sign = sign;
@@ -199,7 +199,7 @@ class Racks {
     const key = JSON.stringify([faults.length, alarms.length, faults.slice(0, 4), alarms.slice(0, 4)]);
     if (key === this.presentKey) return;
     this.presentKey = key;
-    const words = faults.length + alarms.length ? "Now" : "Now: no fault lasts, and no alarm fires.";
+    const words = faults.length + alarms.length ? "Now" : "Now: no active fault or alarm.";
     $("present").replaceChildren(element("span", { class: "soft" }, words), ...chips(faults, "fault", "Fault"), ...chips(alarms, "alarm", "Alarm"));
   }
 
@@ -228,9 +228,9 @@ const isOfMasters = (run) => (places) => places.length <= MASTERS_MOST && places
 
 /** What all views say of a machine at the chosen time, and its roles. */
 function machineSummary({ run, block, time }, place) {
-  // A view with values and a note knows only the start and the end of the run.
+  // A view with a note knows only the start and the end of the run.
   const titleOf = (view) => (view.note && time < run.duration ? `${view.title} at the start` : view.title);
-  const values = run.views.map((view) => [titleOf(view), view.choices.length ? valueText(view, valueAt(block, view.choices[0], place, time)) : ""]);
+  const values = run.views.map((view) => [titleOf(view), valueText(view, valueAt(block, view.choices[0], place, time))]);
   // Roles that every server has say nothing about this one.
   const roles = Object.keys(run.roles).filter((role) => run.roles[role].length < run.servers && run.roles[role].includes(place));
   return [...values, ["Special roles", roles.join(", ")]];

@@ -117,7 +117,7 @@ const SORTS = {
     const isAlone = facts.kinds.filter((kind) => kind.loads.includes(load)).length === 1;
     const lasting = run.faults.filter((one) => one[2] <= end && one[3] >= start);
     const starts = faultFacts(facts, () => true).filter((one) => lasting.some(([, target, at]) => Math.abs(at - facts.times[one]) < 1e-5 && target === facts.value(one, "target")));
-    const outcome = facts.isTrouble(fact) ? `failed: ${facts.value(fact, "error") || "no answer"}` : "served";
+    const outcome = facts.isTrouble(fact) ? `failed: ${facts.value(fact, "error") || "unanswered"}` : "served";
     return {
       title: `Request ${request}`,
       found: merged(starts, troubleBetween(facts, start, end), [fact]),
@@ -131,7 +131,7 @@ const SORTS = {
 
   fact({ facts }, name) {
     const fact = facts.named(name);
-    return { title: `Fact ${name}`, found: fact === undefined ? [] : [fact] };
+    return { title: `Event ${name}`, found: fact === undefined ? [] : [fact] };
   },
 };
 
@@ -155,7 +155,7 @@ class Story {
     this.content = Object.hasOwn(SORTS, sort) ? SORTS[sort](this.page, name) : undefined;
     $("story").hidden = !this.content;
     if (!this.content) return;
-    const { title, found, option, aside = [], empty = "This page has no fact about it." } = this.content;
+    const { title, found, option, aside = [], empty = "This page has no event about it." } = this.content;
     this.summary = element("div");
     this.code = element("code", { id: "why" });
     this.entries = element("ol", { class: "entries" });
@@ -254,7 +254,7 @@ class Story {
         entry.classList.add("selected");
         this.showCommand(`--fact ${facts.name((this.selected = fact))}`);
       };
-      body.append(element("button", { class: "link why", title: "Show the command for this fact", click }, "why?"), fieldsOf(page, fact));
+      body.append(element("button", { class: "link why", title: "Show the command for this event", click }, "why?"), fieldsOf(page, fact));
     }
     return entry;
   }
