@@ -53,9 +53,7 @@ def open_in_browser(address: str) -> None:
         click.echo(f"no browser was found: open {address}", err=True)
 
 
-@click.command(
-    "explore", cls=ResultsCommand, short_help="Inspect a run in the browser: racks, plots, events and stories."
-)
+@click.command("explore", cls=ResultsCommand, short_help="Inspect a run in the browser: racks, plots, events, stories.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("the events")
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: console.html in DIR.")

@@ -39,7 +39,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     },
     "Inspect results": {
         "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
-        "explore": ("feitian_sim.cli.explore", "Inspect a run in the browser: racks, plots, events and stories."),
+        "explore": ("feitian_sim.cli.explore", "Inspect a run in the browser: racks, plots, events, stories."),
         "why": ("feitian_sim.cli.why", "Find out why something happened: its causes, back to the fault."),
         "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
     },

@@ -110,9 +110,7 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
     if run.results.interrupted:
         notices.append("The experiment was interrupted. This run of it is complete.")
     if (runs := len(run.results.digests)) > 1:
-        notices.append(
-            f"This page shows run {run.number} of {runs:,}. For another, use feitian explore --run 0 to {runs - 1}."
-        )
+        notices.append(f"This is run {run.number} of {runs:,}. For another, use feitian explore --run 0 to {runs - 1}.")
     if binned_kinds(run.facts):
         notices.append(
             "The batched model records latency histograms, not single requests. The plots of requests show means over "

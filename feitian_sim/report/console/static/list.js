@@ -13,7 +13,7 @@ class FactList {
     this.visible = 12;
     this.first = 0;
     const parts = [...new Set(facts.kinds.map((kind) => kind.part))];
-    $("filter-part").append(new Option("All systems", ""), ...parts.map((part) => new Option(part, part)));
+    $("filter-part").append(new Option("All parts", ""), ...parts.map((part) => new Option(part, part)));
     const racks = new Set(run.machines.map((name) => name.split("/")[0]));
     $("machine-names").append(...[...racks, ...run.machines].map((name) => new Option(name, name)));
     for (const key of FILTERS) {
