@@ -139,7 +139,7 @@ def test_the_page_twice_is_the_same_bytes(one_run: Path, text: str) -> None:
 
 
 def test_report_writes_figures_and_page(quiet_run: Path) -> None:
-    assert [path.name for path in report(quiet_run)] == ["report.html"]
+    assert [path.name for path in report(quiet_run)] == ["console.html", "report.html"]
     assert not list(quiet_run.glob(".*"))
 
 

@@ -54,7 +54,8 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
     """A complete results folder."""
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "scenario.resolved.yaml").write_text(SCENARIO, encoding="utf-8")
-    (folder / "manifest.json").write_text(json.dumps(MANIFEST), encoding="utf-8")
+    finished = {"runs_finished": [{"run": run} for run in range(runs)], "digests": ["ab" * 32] * runs}
+    (folder / "manifest.json").write_text(json.dumps(MANIFEST | finished), encoding="utf-8")
     names = ("name", "value", "unit", "definition", "interval")
     about = {"unit": "", "runs": runs, "at_least": False}
     summary = {
