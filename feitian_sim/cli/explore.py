@@ -10,6 +10,7 @@ from typing import Any
 
 import click
 
+from feitian_sim.cli.options import parse_seconds
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
@@ -34,15 +35,10 @@ def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]
     return decorate
 
 
-def _seconds(_: click.Context, option: click.Parameter, text: str | None) -> float:
-    if text is None:
-        return inf if option.name == "to_s" else 0.0
-    from feitian_sim.kernel.units import SECOND, parse_duration
-
-    try:
-        return parse_duration(text) / SECOND
-    except ValueError as error:
-        raise click.BadParameter(str(error)) from None
+def _seconds(context: click.Context, option: click.Parameter, text: str | None) -> float:
+    if (seconds := parse_seconds(context, option, text)) is not None:
+        return seconds
+    return inf if option.name == "to_s" else 0.0
 
 
 def open_in_browser(address: str) -> None:

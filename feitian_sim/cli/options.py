@@ -44,6 +44,18 @@ def _grant(ctx: click.Context, _: click.Parameter, given: bool) -> None:
         ctx.find_root().with_resource(trusting(Trust.ALL))
 
 
+def parse_seconds(_: click.Context, option: click.Parameter, text: str | None) -> float | None:
+    """Return the value of an option such as ``--to 20m`` in seconds; None if the option is not given."""
+    if text is None:
+        return None
+    from feitian_sim.kernel.units import SECOND, parse_duration
+
+    try:
+        return parse_duration(text) / SECOND
+    except ValueError as error:
+        raise click.BadParameter(str(error)) from None
+
+
 def reject_unused(reason: str, *names: str) -> None:
     """Raise a usage error if the command line has an option whose parameter is among ``names``."""
     ctx = click.get_current_context()

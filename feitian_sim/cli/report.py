@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 FORMATS = ("svg", "pdf", "png")
+_KINDS_OVER_TIME = ("run", "sweep", "compare")
 
 
 @click.command("report", cls=ResultsCommand, short_help="Draw the figures and the HTML page of results again.")
@@ -35,16 +36,61 @@ FORMATS = ("svg", "pdf", "png")
     metavar="INCHES",
     help="The width of the figures, such as 3.3; implies --figures-only.",
 )
+@click.option(
+    "--from",
+    "start_s",
+    callback=options.parse_seconds,
+    metavar="TIME",
+    help="The start of the time axes, such as 30s; implies --figures-only.",
+)
+@click.option(
+    "--to",
+    "end_s",
+    callback=options.parse_seconds,
+    metavar="TIME",
+    help="The end of the time axes; implies --figures-only. Default: soon after the last activity.",
+)
+@click.option(
+    "--bin",
+    "bin_s",
+    callback=options.parse_seconds,
+    metavar="TIME",
+    help="The width of the bins of rates and percentiles, such as 500ms; implies --figures-only.",
+)
 def report_command(
-    directories: tuple[Path, ...], figures_only: bool, formats: tuple[str, ...], width_in: float | None
+    directories: tuple[Path, ...],
+    figures_only: bool,
+    formats: tuple[str, ...],
+    width_in: float | None,
+    start_s: float | None,
+    end_s: float | None,
+    bin_s: float | None,
 ) -> None:
     """Write report.html, all figures and a run's console.html into each results folder DIR."""
+    if bin_s == 0:
+        raise click.UsageError("--bin is 0: give a positive time, such as 500ms")
+    if end_s is not None and end_s <= (start_s or 0.0):
+        raise click.UsageError(f"--to is {end_s:g}s: give a time after the start of the axes, {start_s or 0:g}s")
+    from feitian_sim.report.figures.drawing.builder import Layout
     from feitian_sim.report.render import render, report
 
+    layout = Layout(start_s=start_s, end_s=end_s, bin_s=bin_s)
+    has_times = layout != Layout()
     for directory in directories:
+        if has_times:
+            _check_has_time_axes(directory)
         draw_figures = partial(render, formats=formats or FORMATS, width_in=width_in)
-        draw = draw_figures if figures_only or formats or width_in else report
-        _draw(directory, draw, listed_formats=formats or ("html", "svg"))
+        draw = draw_figures if figures_only or formats or width_in or has_times else report
+        with layout.activate():
+            _draw(directory, draw, listed_formats=formats or ("html", "svg"))
+
+
+def _check_has_time_axes(directory: Path) -> None:
+    from feitian_sim.experiments.kinds import kind_of
+    from feitian_sim.experiments.results.store import locate
+
+    if kind_of(locate(directory)).name not in _KINDS_OVER_TIME:
+        raise click.UsageError(f"{directory} has no figure over simulated time: leave out --from, --to and --bin")
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from inspect import signature
+from math import inf
 from numbers import Real
 from pathlib import Path
 from typing import Any
@@ -33,6 +34,8 @@ class Plotter:
         ax: Axes | Sequence[Axes] | None = None,
         *,
         bin_s: float | None = None,
+        start_s: float | None = None,
+        end_s: float | None = None,
         panels: str | Sequence[str] = (),
         **options: Any,
     ) -> Drawing:
@@ -43,6 +46,7 @@ class Plotter:
         ``panels`` chooses panels, by the names in the figure's CSV file. By default all are drawn.
         ``bin_s`` is the width in seconds of the windows of rates and percentiles over time; for what was only sampled,
         their edges move to multiples of ``sample_every``.
+        ``start_s`` and ``end_s`` are the range of the time axis. By default it ends soon after the last activity.
 
         Of a run, ``baseline=False`` leaves out the run without faults. Of a sweep or a comparison, ``variants`` chooses
         lines by the labels in the study's tables, and ``names`` maps such labels to the names in the legend.
@@ -52,13 +56,26 @@ class Plotter:
         """
         if width_in is not None and (ax is not None or not width_in > 0):
             raise ScenarioError(f"width_in is {width_in}: give a positive number of inches, or ax, but not both")
-        if bin_s is not None and not (isinstance(bin_s, Real) and bin_s > 0):
-            raise ScenarioError(f"bin_s is {bin_s!r}: give a positive number of seconds")
+        for option, value in (("bin_s", bin_s), ("end_s", end_s)):
+            if value is not None and not (isinstance(value, Real) and 0 < value < inf):
+                raise ScenarioError(f"{option} is {value!r}: give a positive number of seconds")
+        if start_s is not None and not (isinstance(start_s, Real) and 0 <= start_s < (end_s or inf)):
+            raise ScenarioError(f"start_s is {start_s!r}: give a number of seconds from 0 to below end_s")
         if unknown := [option for option in options if option not in signature(self._draw).parameters]:
             raise ScenarioError(f"these results take no {unknown[0]}: runs take baseline, and studies variants and names")
-        layout = Layout(width_in, [] if ax is None else list(np.ravel(np.array(ax))), as_list(panels), bin_s)
+        layout = Layout(
+            width_in=width_in,
+            axes=[] if ax is None else list(np.ravel(np.array(ax))),
+            panels=as_list(panels),
+            bin_s=bin_s,
+            start_s=start_s,
+            end_s=end_s,
+        )
         with layout.activate():
-            return self._draw(name or next(iter(self._figures), ""), layout, **options)
+            drawing = self._draw(name or next(iter(self._figures), ""), layout, **options)
+        if drawing.time_range_s is None and (start_s is not None or end_s is not None):
+            raise ScenarioError(f"the figure {drawing.name!r} has no axis of simulated time: leave out start_s and end_s")
+        return drawing
 
     def _draw(self, name: str, layout: Layout) -> Drawing:
         return draw_named(self._figures, name, *self._arguments)
@@ -104,12 +121,12 @@ class Plots(Plotter):
         return self(name, width_in, baseline=baseline)
 
     recovery = _method(
-        "recovery", "The states of all systems, Pangu's repair and the loads' throughput on one time axis."
+        "recovery", "The states of all systems, Pangu's repair, and the workloads' throughput and latency."
     )
-    throughput = _method("throughput", "The throughput of each load over time.")
-    latency = _method("latency", "The median and the p99 of each load's latency over time.")
-    latency_cdf = _method("latency-cdf", "The distribution of each load's latency.")
-    redundancy = _method("redundancy", "Chunks by missing replicas over time.")
+    throughput = _method("throughput", "The throughput of each workload over time.")
+    latency = _method("latency", "The p50 and the p99 of each workload's latency over time.")
+    latency_cdf = _method("latency-cdf", "The distribution of each workload's latency.")
+    redundancy = _method("redundancy", "Degraded chunks over time.")
     repair = _method("repair", "The repair queue over time.")
     traffic = _method("traffic", "Traffic by class of link over time.")
     power = _method("power", "Power of machines, disks and switches over time.")

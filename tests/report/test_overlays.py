@@ -17,7 +17,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Durations
 from feitian_sim.report.data.run_curves import Quantiles
 from feitian_sim.report.data.series import Series, average_steps, average_windows
-from feitian_sim.report.figures.drawing.style import POLICY_STYLES, VARIANTS, WINDOW_FILLS
+from feitian_sim.report.figures.drawing.style import FAULT_FILL, POLICY_STYLES, VARIANTS
 from feitian_sim.report.figures.study import overlays
 from feitian_sim.report.figures.study.comparison import Compared, list_metric_pairs
 
@@ -179,7 +179,7 @@ def test_lines_differ_without_colour_and_stand_out_from_shading():
 
     assert len({line.marker for line in VARIANTS}) == len({(line.dash, line.width) for line in VARIANTS}) == len(VARIANTS)
     lightest = max(measure_luminance(line.colour) for line in (*VARIANTS, *POLICY_STYLES.values()))
-    assert min(measure_luminance(fill) for fill, _ in WINDOW_FILLS) / lightest >= 3
+    assert measure_luminance(FAULT_FILL) / lightest >= 3
 
 
 def test_metrics_are_paired_in_the_order_of_the_table_if_they_differ(tmp_path: Path):

@@ -9,16 +9,10 @@ import numpy as np
 
 from feitian_sim.kernel.measures.columns import blocks
 from feitian_sim.kernel.measures.metric import Column, Floats
-from feitian_sim.report.data.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
+from feitian_sim.report.data.series import BAND_ERRORS, Series, counts, window_largest, window_of, window_percentiles
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
-
-#: For the captions of figures.
-FAILURES_NOTE = (
-    " A request that failed or was dropped counts as no faster than any other of the run. A hollow point is a bound: "
-    "too few requests ended in its window, and those still waiting count with their age."
-)
 
 
 class LatencySample(NamedTuple):
@@ -59,22 +53,23 @@ def trace_percentile(sample: LatencySample, windows: Floats, percent: float) -> 
     """Return a percentile of the requests that ended in each window, at its middle; 100 gives the slowest request.
 
     Few requests end while they stall. A window with too few for the percentile gets a bound: the value of that rank
-    among them, or among them and the ages of those still waiting if that is higher. Only an idle window is NaN. If the
-    simulated requests stand for more, the band is their sampling error.
+    among them, or among them and the ages of those still waiting if that is higher. A window in which no request
+    succeeded is NaN. If the simulated requests stand for more, the band is their sampling error.
     """
     if percent == 100:
         values_s = window_largest(sample.end_s, sample.latency_s, windows)
     else:
         values_s = window_percentiles(sample.end_s, sample.latency_s, windows, percent, sample.weights, sample.simulated)
-    is_sparse = np.isnan(values_s)
+    has_success = counts(sample.end_s, windows) > counts(sample.end_s[sample.failed], windows)
+    values_s[~has_success] = np.nan
+    is_sparse = np.isnan(values_s) & has_success
     if is_sparse.any():
         values_s[is_sparse] = list(_bound_sparse_windows(sample, windows, is_sparse, percent / 100))
     middles_s = (windows[:-1] + windows[1:]) / 2
-    is_bound = is_sparse & np.isfinite(values_s)
     if percent == 100 or np.sum(sample.simulated) >= np.sum(sample.weights) - 0.5:
-        return Series(middles_s, values_s, is_bound=is_bound)
+        return Series(middles_s, values_s, is_bound=is_sparse)
     low_s, high_s = _estimate_rank_error(sample, windows, percent / 100)
-    return Series(middles_s, values_s, np.minimum(low_s, values_s), np.maximum(high_s, values_s), is_bound)
+    return Series(middles_s, values_s, np.minimum(low_s, values_s), np.maximum(high_s, values_s), is_sparse)
 
 
 def _find_ranked(values: Floats, repeats: Column, share: float) -> float:

@@ -27,11 +27,12 @@ from feitian_sim.report.data.series import (
     add_sampling_error,
     counts,
     edges,
+    fit_edges_to_stalls,
     held,
     step_series,
     window_largest,
 )
-from feitian_sim.report.figures.drawing.units import round_window_s
+from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, round_window_s
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
@@ -81,6 +82,8 @@ class RunCurves:
     request_rates: dict[str, Series] = field(default_factory=dict)
     achieved_per_s: dict[str, float] = field(default_factory=dict)
     byte_rates: dict[str, Series] = field(default_factory=dict)
+    #: By load: the end of its last request, whatever the outcome; the end of the run if a request was in flight then.
+    active_until_s: dict[str, float] = field(default_factory=dict)
     #: By load, after the warm-up.
     latencies: dict[str, Quantiles] = field(default_factory=dict)
     #: By load and percent: the latency over time, with a point in the middle of each window.
@@ -183,7 +186,12 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
         if is_of_pangu or (kinds and count > 1):
             curves.loads.append(load)
         own = next(edges_s for needed, edges_s in windows.items() if count >= needed)
-        curves.request_rates[load] = trace_rate(requests, requests.count_rejections_as_failures().answered, own)
+        answered = requests.count_rejections_as_failures().answered
+        # The rows of histograms have no exact times.
+        if requests.weight is None and CHOSEN_WINDOW_S.get() is None:
+            own = fit_edges_to_stalls(own, np.sort(requests.end_s[answered]))
+        curves.request_rates[load] = trace_rate(requests, answered, own)
+        curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
         if _OPERATION in kinds or not kinds:
             curves.byte_rates[load] = _trace_bytes(run, load)
         if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
@@ -219,7 +227,7 @@ def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequ
         series = trace_percentile(sample, windows, percent)
         if np.isfinite(series.y).any():
             is_bound = (failed_ratios > 1 - percent / 100) | (False if series.is_bound is None else series.is_bound)
-            curves.percentiles.setdefault(load, {})[percent] = replace(series, is_bound=is_bound)
+            curves.percentiles.setdefault(load, {})[percent] = replace(series, is_bound=is_bound & np.isfinite(series.y))
     # Requests that started shortly before the end are no sign of a problem.
     if (open_s := float(requests.lasted_s(requests.in_flight).max(initial=0.0))) > windows[1]:
         curves.oldest_open_s[load] = open_s

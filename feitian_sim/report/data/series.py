@@ -21,6 +21,8 @@ from feitian_sim.kernel.measures.metric import Column, Durations
 Floats = npt.NDArray[np.float64]
 #: Standard errors on each side of a band of sampling error.
 BAND_ERRORS = NormalDist().inv_cdf((1 + CONFIDENCE) / 2)
+#: A pause is a stall if this many events were to be expected in it. By chance, none comes once in 500 million pauses.
+_STALL_EVENTS = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,11 +43,48 @@ class Series:
         finite = shown[np.isfinite(shown)]
         return float(finite.max()) if len(finite) else 0.0
 
+    @property
+    def active_until(self) -> float:
+        """The x from which on the series is zero or has no value; its last x if it never is, and 0 if it always is."""
+        active = np.flatnonzero(np.nan_to_num(self.y))
+        return float(self.x[min(active[-1] + 1, len(self.x) - 1)]) if len(active) else 0.0
+
 
 def edges(duration_s: float, window_s: float) -> Floats:
     """Window edges from 0 to the duration; the last window may be shorter."""
     count = max(1, int(np.ceil(duration_s / window_s - 1e-9)))
     return np.append(np.arange(count) * window_s, duration_s)
+
+
+def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
+    """Return windows in which each long pause between events is exactly one window.
+
+    With regular windows, those at both ends of a pause have some events, so the pause would look up to two windows
+    shorter than it was. Other windows keep at least half their width. Pauses that are frequent are the rhythm of the
+    events, and change nothing.
+    """
+    if len(sorted_times_s) < _STALL_EVENTS:
+        return window_edges
+    width_s = window_edges[1] - window_edges[0]
+    duration_s = window_edges[-1]
+    shortest_s = max(width_s / 4, _STALL_EVENTS * duration_s / len(sorted_times_s))
+    before = np.flatnonzero(np.diff(sorted_times_s) >= shortest_s)
+    if len(before) > len(window_edges) / 4:
+        return window_edges
+    # The last event before a pause belongs to the window before it.
+    starts_s = [0.0, *(sorted_times_s[before] + 1e-9), sorted_times_s[-1] + 1e-9]
+    ends_s = [sorted_times_s[0], *sorted_times_s[before + 1], duration_s]
+    is_kept = np.ones(len(window_edges), dtype=np.bool_)
+    fitted_s = [0.0]
+    for start_s, end_s in zip(starts_s, ends_s, strict=True):
+        if start_s > 0:
+            start_s = max(start_s, fitted_s[-1] + width_s / 2)
+        if end_s < duration_s:
+            end_s = min(end_s, duration_s - width_s / 2)
+        if end_s - start_s >= shortest_s:
+            is_kept &= (window_edges <= start_s - width_s / 2) | (window_edges >= end_s + width_s / 2)
+            fitted_s += [start_s, end_s]
+    return np.union1d(window_edges[is_kept], [*fitted_s, duration_s])
 
 
 def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:

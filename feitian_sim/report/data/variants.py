@@ -14,7 +14,7 @@ from feitian_sim.experiments.studies.labels import choose_detail, describe_value
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
 from feitian_sim.experiments.studies.study import Point, create_points
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.measures.incident import Timeline, divide
+from feitian_sim.kernel.measures.incident import Timeline, Trigger
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
@@ -174,20 +174,27 @@ class Variants:
 
     @property
     def timeline(self) -> Timeline:
-        """What figures over time mark: the triggers that all shown variants have in run 0."""
-        first, *others = (self.read_runs(point)[0] for point in self.shown)
-        keys = [{(trigger.kind, trigger.start_s, trigger.end_s) for trigger in run.triggers} for run in others]
-        triggers = tuple(
-            trigger
-            for trigger in first.triggers
-            if all((trigger.kind, trigger.start_s, trigger.end_s) in known for known in keys)
-        )
-        return Timeline(triggers=triggers, segments=divide(triggers, (), first.warmup_s, first.duration_s))
+        """What figures over time mark: the triggers of run 0. A trigger that only some variants have names them."""
+        triggers: dict[tuple[str, float, float | None], list[Trigger]] = {}
+        owners: dict[tuple[str, float, float | None], list[Point]] = {}
+        shown = self.shown
+        for point in shown:
+            for trigger in self.read_runs(point)[0].triggers:
+                key = trigger.kind, trigger.start_s, trigger.end_s
+                if point not in owners.setdefault(key, []):
+                    owners[key].append(point)
+                if point == owners[key][0]:
+                    triggers.setdefault(key, []).append(trigger)
+        marked = []
+        for key, points in owners.items():
+            scope = f" ({'; '.join(map(self.format_values, points))})" if len(points) < len(shown) else ""
+            marked += [replace(trigger, name=trigger.name + scope) for trigger in triggers[key]]
+        return Timeline(triggers=tuple(sorted(marked, key=lambda trigger: trigger.start_s)))
 
     def describe_runs(self) -> str:
         """Return the sentence of a caption on the runs behind each line."""
         count = max(len(self.read_runs(point)) for point in self.shown)
-        return f" Means of {count} runs, with 95 % confidence intervals." if count > 1 else " One run of each variant."
+        return f" Means of {count} runs, with 95 % intervals." if count > 1 else " One run of each variant."
 
     def open_runs(self, point: Point) -> Iterator[Tables]:
         """Yield the facts of a variant's finished runs, in the order of :meth:`read_runs`."""

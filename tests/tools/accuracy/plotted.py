@@ -44,7 +44,7 @@ class _Recorder(_Sink):
 
     label_break = " "
     band_alpha = 0.0
-    heights_in = (1.0,)
+    panels = ()
 
     def __init__(self) -> None:
         self.lines: dict[tuple[str, str], Series] = {}
@@ -94,7 +94,7 @@ def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str
         points=points, _list_runs=lambda _: True, read_runs=lambda _: runs, read_shortfalls=lambda _: []
     )
     recorders = {name: _Recorder() for name in names}
-    with patch.multiple(overlays, draw_time_axis=_Sink(), draw_marks=_Sink(), paper_style=ExitStack):
+    with patch.multiple(overlays, draw_time_axis=_Sink(), paper_style=ExitStack):
         for name, recorder in recorders.items():
             layout: Any = SimpleNamespace(select=lambda panels, *_: panels, create_builder=recorder)
             OVERLAYS[name](variants, layout)

@@ -12,7 +12,7 @@ import io
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from textwrap import fill
 from typing import TYPE_CHECKING, Any, Literal, cast
@@ -54,7 +54,7 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.time_plot import Span, TimeLine, TimePanel, TimePlot
-from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, Scale
+from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, REQUESTS_PER_S, Scale
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -67,15 +67,14 @@ _HANDLE_POINTS = 29.0
 _LEGEND_CHARACTERS = 48
 #: Width of the ticks and the label of a y axis.
 _LABELS_IN = 0.7
-#: Height of one row of marks above the top panel.
-MARK_ROW_POINTS = 4.5
+#: The length of a line of the label of a panel that is one of several.
+_LABEL_CHARACTERS = 18
 
 #: Ticks of a logarithmic axis as plain numbers: 0.01, 1, 1000.
 PLAIN = FuncFormatter(lambda value, _: f"{value:g}")
 
 #: The marker around a point on a Pareto front.
 RING: Mapping[str, Any] = {"marker": "o", "markersize": 9, "markerfacecolor": "none", "markeredgecolor": "#555555"}
-_TIME_UNITS = ("µs", "ms", "s", "min", "h", "d")
 
 CSV_HEADER = ("panel", "series", "x", "x_unit", "y", "y_unit", "low", "high")
 Row = tuple[str, str, float, str, float | None, str, float | None, float | None]
@@ -123,6 +122,8 @@ class Drawing(Figure):
     rows: tuple[Row, ...] = ()
     #: What the page draws in place of the image; None if the page shows the image.
     time_plot: TimePlot | None = None
+    #: The start and the end of the axis of simulated time; None if the figure has no such axis.
+    time_range_s: tuple[float, float] | None = None
     #: The caller's figure, if the panels were drawn into its axes. It is saved and shown in place of this one.
     host: Figure | None = None
 
@@ -185,7 +186,8 @@ class Panel:
         self.entries: dict[str, Artist] = {}
         self.curves: list[Line2D] = []
         self._y_label = y_label
-        self._lines: list[TimeLine] = []
+        #: What the record of the figure has of this panel.
+        self.lines: list[TimeLine] = []
         #: Minimum number of series for a legend: a single series is explained by the label of its axis.
         self.min_named = 2
         axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
@@ -219,7 +221,7 @@ class Panel:
         )
         self.entries.setdefault(label, line)
         self.curves.append(line)
-        self._lines.append(TimeLine(label=label, series=series, style=series_style, steps=steps))
+        self.lines.append(TimeLine(label=label, series=series, style=series_style, steps=steps))
         if series.low is not None and series.high is not None:
             factor = (self.x_scale if spread == "x-band" else self.y_scale).factor
             low, high = series.low / factor, series.high / factor
@@ -236,7 +238,7 @@ class Panel:
         if series.is_bound is not None and series.is_bound.any():
             hollow: dict[str, Any] = {"marker": "o", "markersize": 2.8, "markerfacecolor": "white", "linestyle": "none"}
             self.axes.plot(x[series.is_bound], y[series.is_bound], color=series_style.colour, mew=0.6, zorder=4, **hollow)
-            self.builder.mark_hollow("few answers, or failures: bound")
+            self.builder.mark_hollow("bound: few requests, or failures")
             self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
 
@@ -245,12 +247,18 @@ class Panel:
         low, high = self.axes.get_ylim()
         return TimePanel(
             name=self.name,
-            label=self._y_label,
+            label=self._y_label.replace("\n", " "),
             scale=self.y_scale,
             axis=cast('Literal["linear", "log", "symlog"]', self.axes.get_yscale()),
             limits=(low * self.y_scale.factor, high * self.y_scale.factor),
-            lines=tuple(self._lines),
+            lines=tuple(self.lines),
         )
+
+    def wrap_label(self) -> None:
+        """Break the label of the y axis into lines that fit beside one of several panels."""
+        if len(self.builder.heights_in) > 1 and "\n" not in self._y_label:
+            text = f"{self._y_label} ({self.y_scale.unit})" if self.y_scale.unit else self._y_label
+            self.axes.set_ylabel(fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False))
 
     def mark_bounds(self, line: Line2D, is_bound: Column) -> None:
         """Draw hollow markers on the points of a line that are lower bounds."""
@@ -278,7 +286,11 @@ class Panel:
         )
         self.entries.setdefault(label, mark)
         self.min_named = 1
-        self.builder.note(self, label, Series(np.array([x]), np.array([y])))
+        series = Series(np.array([x]), np.array([y]))
+        self.lines.append(
+            TimeLine(label=label, series=series, style=SeriesStyle(colour, "none", marker="^"), steps=False)
+        )
+        self.builder.note(self, label, series)
 
     def counts_by_decade(self, largest: float) -> None:
         """Use a y axis that is linear up to 1 and logarithmic above, so that 1 and 100,000 chunks are both visible."""
@@ -291,10 +303,10 @@ class Panel:
         self.axes.set_ylim(0, 1.6 * max(1.0, largest))
 
     def limit_axes(self, rows: Sequence[Row]) -> None:
-        """Cap percentage axes at 100 % unless ``rows`` has a larger value; start linear duration axes at 0."""
+        """Cap percentage axes at 100 % unless ``rows`` has a larger value; start a linear y axis at 0."""
         axes = self.axes
-        if self.y_scale.unit in _TIME_UNITS and axes.get_yscale() == "linear" and axes.get_ylim()[0] > 0:
-            axes.set_ylim(bottom=0)
+        if axes.get_yscale() == "linear" and 0 < axes.get_ylim()[0] < axes.get_ylim()[1]:
+            axes.set_ylim(0, max(axes.get_ylim()[1], 1.05 * axes.dataLim.y1))
         is_cut = False
         if self.x_scale.unit == "%" and axes.get_xlim()[1] > 100 and not any(row[2] > 1 + 1e-9 for row in rows):
             axes.set_xlim(right=100)
@@ -332,6 +344,10 @@ class Panel:
         if sum(line.get_color() != BASELINE_GREY for line in lines) == 1:
             for line in lines:
                 line.set_linestyle(SOLID)
+            self.lines = [
+                line if line.style.dash == "none" else replace(line, style=replace(line.style, dash=SOLID))
+                for line in self.lines
+            ]
 
     def legend(self, lift_points: float) -> int:
         """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
@@ -388,8 +404,10 @@ class FigureBuilder:
         #: What the series in the legend are values of.
         self.legend_title = ""
         self.band_alpha = 0.18
-        #: Rows of marks above the top panel.
-        self.mark_rows = 0
+        #: The height of the names and ticks above the top panel.
+        self.marks_points = 0.0
+        #: The time axis extends at least to this time, even if all lines are at zero.
+        self.active_until_s = 0.0
         self._marks: dict[str, Artist] = {}
         self._rows: list[Row] = []
         #: Whether the page draws the figure from its record, and the marked intervals of that record.
@@ -410,13 +428,19 @@ class FigureBuilder:
         """Whether there is space for another panel."""
         return bool(self._free)
 
+    def heighten(self, panel: Panel, extra_in: float) -> None:
+        """Make a panel of a figure with one column higher. The caller's own axes keep their size."""
+        if self.figure.host is None and (cell := panel.axes.get_subplotspec()) is not None:
+            self.heights_in[cell.rowspan.start] += extra_in
+            cell.get_gridspec().set_height_ratios(self.heights_in)
+
     def leave_empty(self) -> None:
         """Leave the next panel's space empty."""
         if not self._layout.has_choice:
             self._free.pop(0).set_axis_off()
 
     def mark(self, label: str, artist: Artist) -> None:
-        """Add a legend entry below the panels, such as a trigger or a cut, once per label."""
+        """Add a legend entry below the panels, such as that of a marker, once per label."""
         self._marks.setdefault(label, artist)
 
     def mark_hollow(self, label: str = "hollow: lower bound") -> None:
@@ -445,7 +469,7 @@ class FigureBuilder:
         self._rows += [(panel.name, label, x, x_unit, y, y_unit, bottom, top) for x, y, bottom, top in rows]
 
     def note_span(self, label: str, start_s: float, end_s: float) -> None:
-        """Record a trigger or a cut as a CSV row: x and low are its start, high is its end."""
+        """Record a marked interval as a CSV row: x and low are its start, high is its end."""
         self._rows.append(("marks", label, start_s, "s", None, "s", start_s, end_s))
 
     def check_choice(self) -> None:
@@ -475,15 +499,14 @@ class FigureBuilder:
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
                 panel.label_narrow_log_axes()
                 panel.abbreviate_millions()
-            if self.is_time_plot:
+            if self.is_time_plot and any(panel.curves for panel in self.panels):
                 drawing.time_plot = self._record()
             for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
                 _keep_labels_literal(axes)
-            marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0
             for panel in self.panels if drawing.host else ():
                 panel.entries = (panel.entries if len(panel.entries) >= panel.min_named else {}) | self._marks
                 panel.min_named = 1
-            rows = [panel.legend(2 + marks_points * (panel is self.panels[0])) for panel in self.panels]
+            rows = [panel.legend(2 + self.marks_points * (panel is self.panels[0])) for panel in self.panels]
             if drawing.host:
                 return drawing
             if self._marks:
@@ -497,7 +520,7 @@ class FigureBuilder:
                     title=heading,
                 )
             self.figure.align_ylabels([panel.axes for panel in self.panels])
-            height_in = sum(self.heights_in) + _LEGEND_ROW_IN * sum(rows) + marks_points / 72
+            height_in = sum(self.heights_in) + _LEGEND_ROW_IN * sum(rows) + self.marks_points / 72
             self.figure.set_size_inches(self.width_in, height_in)
             # The layout is computed once for all formats: one for each format took a third of the time.
             engine = self.figure.get_layout_engine()
@@ -510,12 +533,14 @@ class FigureBuilder:
 
 @dataclass(frozen=True)
 class Layout:
-    """What the caller chooses of a figure: its width, the axes to draw into, its panels, and its time windows."""
+    """What the caller chooses of a figure: its width, the axes to draw into, its panels, its bins and its time range."""
 
     width_in: float | None = None
     axes: Sequence[Axes] = ()
     panels: Sequence[str] = ()
     bin_s: float | None = None
+    start_s: float | None = None
+    end_s: float | None = None
 
     @property
     def has_choice(self) -> bool:
@@ -567,14 +592,18 @@ def draw_named(figures: Mapping[str, Callable[..., Drawing | Omitted]], name: st
     return drawn
 
 
+def measure_text(text: str, font_points: float) -> float:
+    """Return the width of a line of text in points."""
+    return float(text_to_path.get_text_width_height_descent(text, FontProperties(size=font_points), False)[0])
+
+
 def fitting_columns(entries: Mapping[str, Artist], width_in: float) -> int:
     """The maximum number of columns (up to 5) in which a legend of these entries fits into ``width_in``.
 
     The order is that of the legend: down the first column, then down the next. Each column is as wide as its longest
     label.
     """
-    font = FontProperties(size=matplotlib.rcParams["legend.fontsize"])
-    widths = [text_to_path.get_text_width_height_descent(label, font, False)[0] for label in entries]
+    widths = [measure_text(label, matplotlib.rcParams["legend.fontsize"]) for label in entries]
     for count in range(min(5, len(entries)), 1, -1):
         if sum(_HANDLE_POINTS + max(column) for column in np.array_split(widths, count)) <= 72 * width_in:
             return count
@@ -591,5 +620,7 @@ def short_count(value: float) -> str:
 
 def base_unit(unit: str) -> str:
     """Return the base unit in which data for an axis ``unit`` is recorded: seconds, bytes, bytes/s or ratio."""
+    if unit == REQUESTS_PER_S.unit:
+        return "1/s"
     parsed = parse_numbers([f"1{unit.removeprefix('1')}"])
     return unit if parsed is None else parsed[0]

@@ -41,9 +41,12 @@ BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
 )
 BASELINE_GREY = "#9A9A9A"
 MARK_GREY = "#333333"
+STATE_GREY = "#56657A"
 
-#: Fills of fault windows, with a hatch that distinguishes them in grey.
-WINDOW_FILLS = (("#FBE8C6", ""), ("#DCE6F0", "////"), ("#F4DCE8", "...."))
+#: The shade of a fault, the colour of its name and its line, and the shade of the warm-up.
+FAULT_FILL = "#FBE8C6"
+FAULT_EDGE = "#9C4A00"
+WARMUP_FILL = "#E4E4E4"
 
 Dash = Literal["-", "none"] | tuple[int, tuple[float, ...]]
 SOLID: Dash = "-"

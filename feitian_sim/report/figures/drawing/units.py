@@ -25,6 +25,7 @@ class Scale(NamedTuple):
 
 
 PERCENT = Scale(0.01, "%")
+REQUESTS_PER_S = Scale(1.0, "req/s")
 #: Values that differ by more than this factor are shown on a logarithmic axis.
 LOG_RANGE = 20.0
 _BYTES = (Scale(1.0, "B"), Scale(1e3, "kB"), Scale(1e6, "MB"), Scale(1e9, "GB"), Scale(1e12, "TB"), Scale(1e15, "PB"))
@@ -79,7 +80,7 @@ def round_window_s(duration_s: float, windows: int) -> float:
     """Return a round-number window width that divides the duration into about ``windows`` windows, or the chosen one."""
     if (chosen_s := CHOSEN_WINDOW_S.get()) is not None:
         if duration_s > _MAX_WINDOWS * chosen_s:
-            raise ScenarioError(f"bin_s is {chosen_s:g}: give at least {duration_s / _MAX_WINDOWS:g} for this run")
+            raise ScenarioError(f"a bin of {chosen_s:g} s is too short: give at least {duration_s / _MAX_WINDOWS:g} s")
         return chosen_s
     wanted_s = duration_s / windows
     for width_s in _ROUND_S:

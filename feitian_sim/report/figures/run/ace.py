@@ -64,7 +64,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                 largest = max(largest, series.largest)
         panel.axes.set_ylim(0, 1.15 * largest)
     draw_timeline(builder, data)
-    caption = "Instances of each version that routers find healthy, and those that start, are unhealthy, or leave."
+    caption = "Healthy instances of each version, and instances in other states."
     return builder.finish("pages", "Instances of web applications", caption + format_runs(data))
 
 

@@ -8,6 +8,7 @@ import numpy as np
 from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
 
+from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
@@ -23,9 +24,9 @@ _Bar = tuple[str, float, float, str]
 _STYLES = {
     "true alarm": (BLUE, 3.0),
     "false alarm": (VERMILLION, 1.6),
-    "noticed fault": (BLUE, 3.0),
+    "detected fault": (BLUE, 3.0),
     "missed fault": (VERMILLION, 1.6),
-    "not yet noticed": (ORANGE, 1.6),
+    "not yet detected": (ORANGE, 1.6),
     "not counted": (BASELINE_GREY, 1.6),
 }
 
@@ -45,9 +46,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         for number, alarm in enumerate(alarms)
     ]
     labels = {
-        Outcome.DETECTED: "noticed fault",
+        Outcome.DETECTED: "detected fault",
         Outcome.MISSED: "missed fault",
-        Outcome.OPEN: "not yet noticed",
+        Outcome.OPEN: "not yet detected",
         Outcome.NOT_COUNTED: "not counted",
     }
     happened = [(fault.kind, fault.start_s, fault.end_s, labels[outcome]) for fault, outcome, _ in judge_by_alarms(run)]
@@ -59,7 +60,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         _panel(builder, data, "alarms", rules, raised)
         if kinds:
             _panel(builder, data, "faults", kinds, happened)
-        draw_time_axis(builder, data)
+        draw_time_axis(builder, data, Timeline(), has_record=False)
     return builder.finish("alarms", "Alarms and faults", _CAPTION)
 
 
@@ -81,6 +82,7 @@ def _bars(
     at = np.array([rows.index(row) for row, _, _, _ in bars], dtype=np.float64)
     start_s = np.array([start for _, start, _, _ in bars])
     end_s = np.minimum([end for _, _, end, _ in bars], data.duration_s)
+    panel.builder.active_until_s = max(panel.builder.active_until_s, float(end_s.max()))
     factor = panel.x_scale.factor
     lines = [[(a / factor, row), (b / factor, row)] for a, b, row in zip(start_s, end_s, at, strict=True)]
     panel.axes.add_collection(LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3))
@@ -90,10 +92,4 @@ def _bars(
     panel.builder.note(panel, label, Series(start_s, at, start_s, end_s))
 
 
-_CAPTION = (
-    "Alarms of each rule from the moment in which they fired until they were resolved, and the faults of each kind, in "
-    "run 0. A true alarm was raised for a component hit by a fault that its rule is meant to detect, for its machine or "
-    "its rack, while the fault lasted or soon after. A fault is noticed when such an alarm is raised while it lasts or "
-    "still fires when it starts. An alarm after the end of a fault notices the one that ended last. Faults that no rule "
-    "is meant to detect and faults of the warm-up are not counted."
-)
+_CAPTION = "Alarms of each rule, from firing until resolved, and faults of each kind, in run 0."

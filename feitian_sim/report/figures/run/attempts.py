@@ -62,6 +62,5 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish(
         "attempts",
         "Attack attempts, and why they were rejected",
-        f"{total} attempts of a compromised machine by kind, each bar split by the reason that the server gave; "
-        f"{through} were let through.",
+        f"{total} attack requests of a compromised machine, by kind and by reason for rejection; {through} succeeded.",
     )

@@ -11,9 +11,6 @@ from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBui
 from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, run_time
 
-#: Minimum width of a linear axis, as a share of its values.
-_MIN_SPAN = 0.1
-
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Draw the distributions of completion time and slowdown for jobs that finished after the warm-up."""
@@ -33,9 +30,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         panel = builder.panel("completion", scale, PERCENT, "jobs finished")
         some = f", {len(lasted_s):,} more had not ended" if len(lasted_s) else ""
         _distribution(panel, f"all {len(times_s):,} jobs{some}", times_s, SeriesStyle(BLUE), lasted_s)
-        panel.axes.set_xlabel(f"time from submission to the end ({scale.unit})")
+        panel.axes.set_xlabel(f"job completion time ({scale.unit})")
         if len(slowdowns):
-            below = builder.panel("slowdown", Scale(1.0, ""), PERCENT, "jobs slowed less")
+            below = builder.panel("slowdown", Scale(1.0, ""), PERCENT, "jobs finished")
             _distribution(below, f"all {len(slowdowns):,} jobs", slowdowns, SeriesStyle(VERMILLION))
             below.axes.set_xlabel("slowdown (times the critical path)")
     return builder.finish("completion", "Completion of jobs", _caption(len(times_s), len(lasted_s), len(slowdowns)))
@@ -49,14 +46,8 @@ def _distribution(
     if x[-1] > LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
-    elif panel.x_scale.unit:
-        panel.axes.set_xlim(0, 1.05 * float(x[-1]) / panel.x_scale.factor or None)
     else:
-        # The labels of values that are nearly the same would be long, and overlap.
-        low, high = panel.axes.get_xlim()
-        if high - low < _MIN_SPAN * high:
-            middle = (low + high) / 2
-            panel.axes.set_xlim(middle * (1 - _MIN_SPAN / 2), middle * (1 + _MIN_SPAN / 2))
+        panel.axes.set_xlim(0, 1.05 * float(x[-1]) / panel.x_scale.factor or None)
     panel.axes.set_ylim(0, 100)
 
 
@@ -107,12 +98,9 @@ def ideal_s(run: Tables) -> dict[str, float]:
 
 
 def _caption(jobs: int, still: int, slowed: int) -> str:
-    text = f"Share of the {jobs:,} jobs that finished after the warm-up within a time of their submission."
+    text = f"Completion times of {jobs:,} jobs."
     if still:
-        text += f" The {still:,} that had not ended count with the time that they had lasted (Kaplan-Meier)."
+        text += f" {still:,} unfinished jobs count with their age (Kaplan-Meier)."
     if slowed:
-        text += (
-            " Slowdown: that time over the job's critical path, the longest way through its graph with each task as long "
-            "as its longest instance computes; 1 would be a job that never waited for anything."
-        )
+        text += " Slowdown is completion time divided by the critical path."
     return text

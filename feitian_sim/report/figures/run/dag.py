@@ -80,7 +80,7 @@ def _centred(layer: list[str]) -> dict[str, float]:
 
 
 def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
-    panel = builder.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks of a layer")
+    panel = builder.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks")
     axes = panel.axes
     critical = list(pairwise(path))
     edges = [(other, task.name) for task in tasks.values() for other in task.after if other in tasks]
@@ -112,7 +112,7 @@ def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Pla
     axes.tick_params(axis="y", left=False, labelleft=False)
     axes.xaxis.set_major_locator(MaxNLocator(nbins=8, integer=True, min_n_ticks=1))
     axes.grid(visible=False)
-    axes.set_xlabel("tasks that come one after the other before it")
+    axes.set_xlabel("depth in the task graph")
 
 
 def _short(name: str) -> str:
@@ -121,6 +121,6 @@ def _short(name: str) -> str:
 
 def _caption(job: str, tasks: Mapping[str, ShownTask], path: list[str], length_s: float) -> str:
     return (
-        f"The {len(tasks)} tasks of {job}, each right of all that it waits for; a larger dot has more instances. "
-        f"Critical path: the chain of {len(path)} tasks that took longest, {format_seconds(length_s)} in all."
+        f"The {len(tasks)} tasks of {job}; a larger dot has more instances. "
+        f"The critical path has {len(path)} tasks and took {format_seconds(length_s)}."
     )

@@ -33,8 +33,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([1.6, 1.0], width_in)
     with paper_style():
         scale = latency(float(np.nanmedian(mean.y)) or 1e-3)
-        panel = builder.panel("latency", time_scale(data), scale, "decision")
-        panel.line("longest", longest, _LONGEST)
+        panel = builder.panel("latency", time_scale(data), scale, "decision latency")
+        panel.line("max", longest, _LONGEST)
         panel.line("mean", mean, _MEAN)
         if longest.largest > 20 * float(np.nanmedian(mean.y)):
             panel.axes.set_yscale("log")
@@ -63,7 +63,4 @@ def _windowed(run: Tables, windows: Floats) -> tuple[Floats, Floats, Floats]:
 
 
 def _caption(window_s: float) -> str:
-    return (
-        "Simulated time from a request's arrival at the FuxiMaster until it has been decided, queueing included, in "
-        f"windows of {format_seconds(window_s)}; below, requests decided per second."
-    )
+    return f"Latency, including queueing, and rate of the FuxiMaster's decisions, in bins of {format_seconds(window_s)}."

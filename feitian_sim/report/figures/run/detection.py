@@ -18,10 +18,10 @@ from feitian_sim.report.figures.drawing.units import PERCENT, Scale, scale_of
 
 #: The panels from left to right: metric, name, and the scale where it does not follow from the values.
 _PANELS: tuple[tuple[str, str, Scale | None], ...] = (
-    ("shennong.recall_ratio", "faults noticed", PERCENT),
-    ("shennong.precision_ratio", "alarms that were true", PERCENT),
-    ("shennong.detect_s.p50", "time to detect, median", None),
-    ("shennong.false_alarms_per_machine_day", "false alarms", Scale(1.0, "per machine and day")),
+    ("shennong.recall_ratio", "faults detected", PERCENT),
+    ("shennong.precision_ratio", "true alarms", PERCENT),
+    ("shennong.detect_s.p50", "median time to detect", None),
+    ("shennong.false_alarms_per_machine_day", "false alarms", Scale(1.0, "per machine-day")),
 )
 _ALL = "all faults"
 
@@ -69,10 +69,7 @@ def draw_detection(variants: Mapping[str, tuple[Found, SeriesStyle]], width_in: 
     return builder.finish(
         "detection",
         "Detection of faults",
-        "For each kind of fault: the share that a rule meant for it noticed; of the alarms of these rules the share that "
-        "was true; the median time from the start of a noticed fault to its first alarm; the alarms that were not true. "
-        "All faults: those that a rule is meant to detect. Whiskers: 95 % intervals over runs. Hollow: a lower bound, as "
-        "a fault could still be noticed when the run ended.",
+        "How well the alarm rules detect each kind of fault. Whiskers are 95 % intervals over runs.",
     )
 
 

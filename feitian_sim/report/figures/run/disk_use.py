@@ -46,7 +46,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([2.2], width_in)
     with paper_style():
         _points(builder, names, shares, len(times_s) > 1, kinds)
-    return builder.finish("disk-use", "Disk use across machines", _caption(data))
+    return builder.finish("disk-use", "Disk utilisation by machine", _caption(data))
 
 
 def _kinds(data: RunData, names: list[str]) -> list[str]:
@@ -56,7 +56,7 @@ def _kinds(data: RunData, names: list[str]) -> list[str]:
 
 
 def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str]) -> None:
-    panel = builder.panel("machines", Scale(1.0, "machine"), PERCENT, "disk use")
+    panel = builder.panel("machines", Scale(1.0, "machine"), PERCENT, "disk utilisation")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
     styles = (SeriesStyle(BLUE, "none", 0, "o"), SeriesStyle(VERMILLION, "none", 0, "x"))
@@ -80,7 +80,7 @@ def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both
     panel.axes.set_xlim(-0.5, len(names) - 0.5)
     panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=8, integer=True))
     panel.axes.margins(y=0.12)
-    panel.axes.set_xlabel("machine, in order of racks (grey lines between racks)")
+    panel.axes.set_xlabel("machine (grey lines separate racks)")
 
 
 def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
@@ -107,9 +107,5 @@ def _rack_starts(names: list[str]) -> list[int]:
 
 
 def _caption(data: RunData) -> str:
-    text = (
-        "Share of each machine's disk capacity that holds replicas, at the start and at the end of the run, of the "
-        "machines that were in service then. "
-        "max/mean is the fullest machine over the mean: 1 is even."
-    )
+    text = "Disk utilisation of each machine in service, before and after the run. A max/mean of 1 is even."
     return text + (" Run 0 is shown." if len(data.runs) > 1 else "")

@@ -66,7 +66,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel.line(panel.name, series, CYCLE[1], steps=True)
             panel.axes.set_ylim(0, 1.15 * series.largest)
     draw_timeline(builder, data)
-    return builder.finish("instances", "Instances and their hosts", _CAPTION + format_runs(data))
+    return builder.finish("instances", "VMs and their hosts", _CAPTION + format_runs(data))
 
 
 def _sampled(
@@ -100,8 +100,4 @@ def _rejected(run: Tables, windows: Floats) -> Floats:
     return counts(rows(run.columns("ecs.rejected"), request="RunInstance").get("time_s", np.zeros(0)), windows)
 
 
-_CAPTION = (
-    "All hosts, and those that have instances; instances that have a host; shares of all hosts' virtual "
-    "vCPUs and memory that instances have, and that are stranded: free on hosts where the next instance would find "
-    "no room; instances that were down although their users had not stopped them; rejected requests for an instance."
-)
+_CAPTION = "Hosts, VMs and capacity sold. Stranded capacity is free, but fits no further VM."

@@ -13,7 +13,6 @@ from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, thinned
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
-from feitian_sim.report.figures.drawing.time_axis import format_runs
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale, amount, run_time
 from feitian_sim.report.figures.run.completion import shares
 
@@ -37,7 +36,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             np.concatenate([migrations["downtime_s"] for migrations in moved]),
             np.concatenate([migrations["time_s"] - migrations["start_s"] for migrations in moved]),
         )
-    return builder.finish("migrations", "Live migrations", _CAPTION + format_runs(data))
+    return builder.finish("migrations", "Live migrations", _CAPTION)
 
 
 def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) -> None:
@@ -85,12 +84,7 @@ def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
     panel.axes.xaxis.set_major_formatter(PLAIN)
     panel.axes.xaxis.set_minor_formatter(NullFormatter())
     panel.axes.set_ylim(0, 100)
-    panel.axes.set_xlabel("took less than (s)")
+    panel.axes.set_xlabel("duration (s)")
 
 
-_CAPTION = (
-    "Memory that a live migration has left to copy at the start of each round, for a few migrations from the "
-    "shortest to the longest; those with as many rounds and the same pause are shown once. A triangle: the instance is "
-    "paused, and the rest follows. Below, the share of migrations that took less than a time, and of those that paused "
-    "their instance for less; without those that failed."
-)
+_CAPTION = "Memory left to copy in a few live migrations, and the distributions of downtime and total migration time."

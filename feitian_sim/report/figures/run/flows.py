@@ -62,8 +62,5 @@ def _distribution(times_s: Floats, unfinished: int = 0) -> Series:
 
 
 def _caption(flows: int, unfinished: int) -> str:
-    still = f" {unfinished:,} had not completed when the run ended, so that the curve of all ends below 100 %."
-    return (
-        f"Share of the {flows:,} replayed flows that had completed within a time of their start; flows below and "
-        "from 1 MB apart when the trace has both." + (still if unfinished else "")
-    )
+    still = f" {unfinished:,} had not completed when the run ended." if unfinished else ""
+    return f"Share of the {flows:,} replayed flows that completed within a given time.{still}"

@@ -11,7 +11,7 @@ from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, natural_order
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel, get_active_layout
 from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
     BLACK,
@@ -23,7 +23,7 @@ from feitian_sim.report.figures.drawing.style import (
     VERMILLION,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_span
+from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
 from feitian_sim.report.figures.drawing.units import Scale, run_time
 from feitian_sim.report.figures.run.jobs import all_attempts_of, most_eventful_job
 
@@ -55,7 +55,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         _bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
         _marks(panel, attempts, rows)
         _machine_names(panel, starts)
-        draw_span(builder, data, first_s, last_s)
+    margin_s = 0.02 * max(last_s - first_s, 1e-9)
+    range_s = (max(0.0, first_s - margin_s), last_s + margin_s)
+    draw_time_axis(builder, data, data.timeline, has_record=False, default_range_s=range_s)
     return builder.finish("job-gantt", f"Instances of {job}", _caption(job, len(rows), len(starts), step))
 
 
@@ -133,12 +135,14 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
         ("killed", killed, "time_s", "s", VERMILLION, BLACK),
         ("had not ended", still, "time_s", ">", "white", BLACK),
     )
+    layout = get_active_layout()
+    is_whole = layout.start_s is None and layout.end_s is None
     for label, chosen, column, marker, face, edge in marks:
         if chosen.any():
             x = attempts[column][chosen] / panel.x_scale.factor
             (line,) = panel.axes.plot(
                 x, rows[chosen], linestyle="none", marker=marker, markersize=3.2, markerfacecolor=face,
-                markeredgecolor=edge, markeredgewidth=0.8, zorder=5, clip_on=False,
+                markeredgecolor=edge, markeredgewidth=0.8, zorder=5, clip_on=not is_whole,
             )  # fmt: skip
             panel.entries[label] = line
             panel.builder.note(panel, label, Series(attempts[column][chosen].astype(np.float64), rows[chosen]))
@@ -170,10 +174,5 @@ def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
 
 
 def _caption(job: str, attempts: int, machines: int, step: int) -> str:
-    some = "" if step == 1 else f" (one in {step} of them all)"
-    return (
-        f"The {attempts:,} attempts of the instances of {job} on {counted(machines, 'machine')}{some} in run 0; "
-        f"what a machine "
-        "ran at the same time lies in rows of its own. A retry is a further attempt of an instance whose earlier one "
-        "ended without success; a backup runs beside the first. The job is the one with the most failures and backups."
-    )
+    some = "" if step == 1 else f" (one machine in {step})"
+    return f"The {attempts:,} attempts of the task instances of {job} on {counted(machines, 'machine')}{some}, in run 0."

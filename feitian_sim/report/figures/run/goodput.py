@@ -9,7 +9,6 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import peek, row_count, select
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.measures.request_bins import weights, with_bins
-from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, add_sampling_error, counts, edges, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
@@ -24,7 +23,7 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
-from feitian_sim.report.figures.drawing.units import Scale, round_window_s
+from feitian_sim.report.figures.drawing.units import REQUESTS_PER_S, round_window_s
 
 #: The facts that end the requests of each service, from the top layer down.
 _REQUESTS = {
@@ -50,11 +49,11 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
     shown = [title for title, kind in _REQUESTS.items() if any(_has_trouble(run, kind) for run in data.runs)][:_PANELS]
     if not shown:
-        return Omitted("no request of a load failed or was retried")
+        return Omitted("no request of a workload failed or was retried")
     builder = FigureBuilder([2.3] if len(shown) == 1 else [1.45] * len(shown), width_in)
     with paper_style():
         for title in shown:
-            panel = builder.panel(title, time_scale(data), Scale(1.0, "1/s"), f"{title} requests")
+            panel = builder.panel(title, time_scale(data), REQUESTS_PER_S, f"{title} requests")
             rates = [_rates(run, _REQUESTS[title], windows) for run in data.runs]
             for label, series_style in _STYLES.items():
                 series = step_series(windows, [run[label] for run in rates])
@@ -65,11 +64,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                     panel.line(label, series, series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    caption = (
-        "Requests of loads that succeeded (goodput) and that ended with an error, in windows of "
-        f"{format_seconds(float(windows[1]))}. Attempts are those of all clients of the service, retries included, and "
-        "shed calls those that its servers rejected; both are averages between two samples (sample_every)."
-    )
+    caption = "Successful (goodput) and failed requests. Attempts include retries; servers rejected the shed requests."
     return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
 
 

@@ -21,8 +21,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("no job waited or ran: fuxi.queue has none")
     builder = FigureBuilder([1.35, 1.35], width_in)
     with paper_style():
-        for what in ("jobs", "instances"):
-            panel = builder.panel(what, time_scale(data), Scale(1.0, ""), what)
+        for what, label in (("jobs", "jobs"), ("instances", "task instances")):
+            panel = builder.panel(what, time_scale(data), Scale(1.0, ""), label)
             for state, series_style in _STYLES.items():
                 panel.line(state, sampled(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
@@ -31,7 +31,4 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("job-queue", "Jobs and instances", _CAPTION + format_runs(data))
 
 
-_CAPTION = (
-    "Jobs that wait for their master and that run; instances of the running jobs that could run and wait for a worker, "
-    "and that run."
-)
+_CAPTION = "Jobs that run or wait for their master, and task instances that run or wait."

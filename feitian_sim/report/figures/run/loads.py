@@ -43,7 +43,7 @@ class RunVariants(Variants):
 
     @property
     def timeline(self) -> Timeline:
-        """The triggers and the cuts of run 0."""
+        """The triggers and the periods of run 0."""
         return self._data.timeline
 
     def format_values(self, point: Point, without: str = "") -> str:
@@ -55,9 +55,8 @@ class RunVariants(Variants):
         return SeriesStyle(BASELINE_GREY, width=0.7) if point == _BASELINE else CYCLE[0]
 
     def describe_runs(self) -> str:
-        """Return the sentences of a caption on the runs behind each line."""
-        text = super().describe_runs() if len(self._data.runs) > 1 else ""
-        return text + " Grey: the same scenario and seed without its faults." * self._has_baseline
+        """Return the sentence of a caption on the runs behind each line."""
+        return super().describe_runs() if len(self._data.runs) > 1 else ""
 
     def _list_runs(self, point: Point) -> list[Path]:
         return sorted(confined(self.folder, "runs", "baseline" if point == _BASELINE else "base").glob("run=*/DONE"))

@@ -44,7 +44,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([1.25] * len(shown), width_in)
     with paper_style():
         for part, found in shown.items():
-            panel = builder.panel(part.replace(" ", "-"), time_scale(data), PERCENT, part)
+            panel = builder.panel(part.replace(" ", "-"), time_scale(data), PERCENT, f"utilisation of {part}")
             largest = 0.0
             for place, name in enumerate(names):
                 sampled = [of_run[name] for of_run in found if name in of_run]
@@ -54,7 +54,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                     panel.line(name or "machines", series, CYCLE[place])
             panel.axes.set_ylim(0, 100 * max(0.02, 1.08 * largest))
     draw_timeline(builder, data)
-    return builder.finish("machine-use", "Use of machines by their kind", _caption(data))
+    return builder.finish("machine-use", "Utilisation by kind of machine", _caption(data))
 
 
 def _kinds(run: Tables) -> dict[str, str]:
@@ -88,7 +88,4 @@ def _shares(
 
 
 def _caption(data: RunData) -> str:
-    return (
-        "Share in use of all sampled machines of a kind together: cores and memory that processes hold, GPUs, disk "
-        "space, and what bulk transfers carry over the NICs, in and out." + format_runs(data)
-    )
+    return "Utilisation of all sampled machines of each kind." + format_runs(data)

@@ -28,7 +28,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel.line(label, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    caption = "The queries whose jobs run, and those that wait for others of their project."
+    caption = "Queries that run, and queries that wait for their project's quota."
     return builder.finish("queries", "Queries of ODPS", caption + format_runs(data))
 
 

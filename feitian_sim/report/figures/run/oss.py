@@ -24,10 +24,10 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     scale = amount(max(series.largest for series in curves.values()))
     builder = FigureBuilder([2.0], width_in)
     with paper_style():
-        panel = builder.panel("space", time_scale(data), scale, "bytes")
+        panel = builder.panel("space", time_scale(data), scale, "stored data")
         for label, series in curves.items():
             panel.line(label, series, _BYTES[label][1])
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    caption = "Bytes in the files of the store, without replicas, and those of them that belong to objects."
+    caption = "Bytes that OSS stores, without replicas, and the part that belongs to live objects."
     return builder.finish("objects", "Stored objects", caption + format_runs(data))

@@ -49,7 +49,4 @@ def _in_kw(watts: Series) -> Series:
 
 
 def _caption(data: RunData, window_s: float) -> str:
-    return (
-        f"Mean power of all machines without their disks, of all disks and of all switches, in windows of "
-        f"{format_seconds(window_s)}; without client machines and cooling." + format_runs(data)
-    )
+    return f"Mean power in bins of {format_seconds(window_s)}, without client machines and cooling." + format_runs(data)

@@ -59,7 +59,4 @@ def _series(data: RunData, group: str, column: str) -> Series:
     return held_over_runs([(run.get("time_s", np.zeros(0)), run.get(column, np.zeros(0))) for run in samples])
 
 
-_CAPTION = (
-    "The largest of a group's shares of the cell's resources. Thin lines: what the group is guaranteed; above it, it "
-    "has borrowed."
-)
+_CAPTION = "Each quota group's largest share of any resource. A share above the guarantee is borrowed."

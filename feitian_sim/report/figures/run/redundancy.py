@@ -30,20 +30,20 @@ _LOG_RANGE = 50.0
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Chunks by number of missing replicas."""
     if not levels(data):
-        return Omitted("no chunk was under-replicated in any sample")
+        return Omitted("no chunk was degraded in any sample")
     builder = FigureBuilder([2.3], width_in)
     with paper_style():
         redundancy_panel(builder, data)
     draw_timeline(builder, data)
-    title = "Stripes by missing pieces" if _is_coded(data) else "Chunks by missing replicas"
+    title = "Stripes degraded" if _is_coded(data) else "Chunks degraded"
     return builder.finish("redundancy", title, caption(data) + RunVariants(data, False).describe_runs())
 
 
 def redundancy_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw the panel that counts chunks by their number of missing replicas."""
     shown = {level: _chunks(data, level) for level in levels(data)}
-    groups, part = ("stripes", "piece") if _is_coded(data) else ("chunks", "replica")
-    panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), groups)
+    groups, part = ("stripes", "shard") if _is_coded(data) else ("chunks", "replica")
+    panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), f"{groups} degraded")
     panel.min_named = 1
     for level, series in shown.items():
         panel.line(_label(level, part), series, _STYLES.get(level, _STYLES[3]), steps=True)
@@ -62,14 +62,8 @@ def levels(data: RunData) -> tuple[int, ...]:
 def caption(data: RunData) -> str:
     """Text below the figure."""
     if _is_coded(data):
-        return (
-            "Stripes that miss that many of their pieces on disks that work and can be reached, sampled through the run. "
-            "A chunk that is still replicated counts as a stripe of its replicas."
-        )
-    return (
-        "Chunks that miss that many of their replicas on disks that work and can be reached, sampled through the "
-        "run. A chunk that misses all of them cannot be read while it does."
-    )
+        return "Stripes by the number of shards that are lost or unreachable, as sampled."
+    return "Chunks by the number of replicas that are lost or unreachable, as sampled."
 
 
 def _is_coded(data: RunData) -> bool:

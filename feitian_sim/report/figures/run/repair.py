@@ -33,12 +33,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         panel.line("replicas to restore", backlog, _BACKLOG, steps=True)
         panel.counts_by_decade(backlog.largest)
         if running.largest > 0:
-            panel.line("clones running", running, _RUNNING, steps=True)
+            panel.line("concurrent repairs", running, _RUNNING, steps=True)
     draw_timeline(builder, data)
-    caption = (
-        "Replicas to restore: the peak in each window that the master had queued and that were not yet restored. "
-        "Clones running: as sampled."
-    )
+    caption = "The peak number of replicas to restore in each bin, and the concurrent repairs."
     return builder.finish("repair", "Repair queue", caption + format_runs(data))
 
 
@@ -51,7 +48,7 @@ def repair_panel(builder: FigureBuilder, data: RunData) -> None:
     """The panel of repair throughput."""
     windows = byte_windows(data)
     series = average_steps([step_series(windows, [copy_rate(run, "repair", windows)]) for run in data.runs])
-    panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair")
+    panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair traffic")
     panel.line("repair", series, _RATE, steps=True)
     panel.axes.set_ylim(bottom=0)
 

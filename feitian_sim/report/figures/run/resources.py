@@ -6,8 +6,8 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, held_over_runs
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
     BLUE,
@@ -41,39 +41,20 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not names:
         return Omitted("resources were not sampled: there is no fuxi.usage")
     builder = FigureBuilder([1.35] * len(names), width_in)
-    cut = False
+    peak = 0.0
     with paper_style():
         for name in names:
-            panel = builder.panel(name, time_scale(data), PERCENT, name)
+            resource = name.upper() if name in ("cpu", "gpu") else name
+            panel = builder.panel(name, time_scale(data), PERCENT, f"share of {resource}")
             largest = 0.0
             for column, (label, series_style) in _LEVELS.items():
                 series = held_over_runs([share(run, name, column) for run in data.runs])
                 largest = max(largest, series.largest)
                 panel.line(label, series, series_style)
-                if series.largest > _MAXIMUM:
-                    cut = True
-                    _mark_cut(panel, label, series, series_style)
+            peak = max(peak, largest)
             panel.axes.set_ylim(0, 100 * min(_MAXIMUM, max(0.05, 1.08 * largest)))
     draw_timeline(builder, data)
-    return builder.finish("resources", "Resources requested, granted and used", _caption(data, cut))
-
-
-def _mark_cut(panel: Panel, label: str, series: Series, series_style: SeriesStyle) -> None:
-    """Draw the clipped part of a line along the panel's upper edge, and label it with its maximum."""
-    axes, beyond = panel.axes, np.where(series.y > _MAXIMUM, 100 * _MAXIMUM, np.nan)
-    times = series.x / panel.x_scale.factor
-    axes.plot(
-        times,
-        beyond,
-        color=series_style.colour,
-        linestyle=series_style.dash,
-        linewidth=2 * series_style.width,
-        clip_on=False,
-        zorder=4,
-    )
-    text = f"\N{UPWARDS ARROW} {label}: up to {100 * series.largest:,.0f} %"
-    box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}
-    axes.text(0.5, 0.93, text, transform=axes.transAxes, ha="center", va="top", fontsize=6, bbox=box, zorder=5)
+    return builder.finish("resources", "Resources requested, granted and used", _caption(data, peak))
 
 
 def resource_names(data: RunData) -> tuple[str, ...]:
@@ -97,9 +78,8 @@ def share(run: Tables, resource: str, column: str) -> tuple[Floats, Floats]:
     return columns["time_s"][chosen].astype(np.float64), columns[column][chosen] / capacity
 
 
-def _caption(data: RunData, cut: bool) -> str:
-    text = (
-        "Shares of each resource of all machines: requested (granted and waited for), granted by the FuxiMaster, held by "
-        "applications as far as they know, and used by the processes that Tubos have."
-    )
-    return text + (f" Requests above {100 * _MAXIMUM:g} % are cut off." if cut else "") + format_runs(data)
+def _caption(data: RunData, peak: float) -> str:
+    text = "Shares of all machines' resources."
+    if peak > _MAXIMUM:
+        text += f" Requests reach {100 * peak:,.0f} %, beyond the axis."
+    return text + format_runs(data)

@@ -15,6 +15,7 @@ from feitian_sim.kernel.versions import version_numbers
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, held
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
+from feitian_sim.report.figures.drawing.spans import draw_instants
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
     BLUE,
@@ -27,7 +28,7 @@ from feitian_sim.report.figures.drawing.style import (
     VERMILLION,
     paper_style,
 )
-from feitian_sim.report.figures.drawing.time_axis import draw_instants, draw_timeline, time_scale
+from feitian_sim.report.figures.drawing.time_axis import draw_timeline, time_scale
 from feitian_sim.report.figures.drawing.units import Scale
 
 #: Colours of versions, the oldest first.
@@ -56,15 +57,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel = builder.panel("machines offline", time_scale(data), _COUNT, "machines\noffline")
             panel.line(panel.name, offline, CYCLE[0], steps=True)
             panel.axes.set_ylim(0, 1.15 * offline.largest)
-    draw_timeline(builder, data)
+    builder.active_until_s = float(run.column("dayu.installed", "time_s").max(initial=0.0))
+    draw_timeline(builder, data, has_record=False)
     evaluated = fact_rows(run, "dayu.gate_evaluated")
     for verdict, (marker, colour) in _GATES.items():
         times_s = [gate["time_s"] for gate in evaluated if gate["verdict"] == verdict]
         draw_instants(builder, f"gate: {verdict}", times_s, marker, colour)
-    caption = (
-        "The processes of each module in run 0 by the version that is installed, as shares of its row; above it the "
-        "gates, by what was decided. Offline machines did not answer, and rollouts skip them."
-    )
+    caption = "Each module's processes by installed version, and the decisions at the rollout's gates, in run 0."
     return builder.finish("rollout", "Versions", caption)
 
 

@@ -43,7 +43,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                 panel.line(name, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    caption = "Partitions that a worker serves, and how often one was split, or went from one worker to another."
+    caption = "Partitions that are served, and the number of splits and moves so far."
     return builder.finish("service", "Partitions of services", caption + format_runs(data))
 
 

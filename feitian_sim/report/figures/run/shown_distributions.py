@@ -49,11 +49,8 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
     with paper_style():
         for name in names:
             _draw_panel(builder, variants, metrics[name], samples[name])
-    counts = (f"{name}: {'; '.join(f'{sample.total_count:,}' for sample in samples[name].values())}" for name in names)
-    caption = (
-        "Share of the values of all runs that are at most x. A line leaves out the share that failed or did not finish. "
-        f"Values in each line of {'. Of '.join(counts)}."
-    )
+    count = sum(sample.total_count for name in names for sample in samples[name].values())
+    caption = f"{count:,} values from all runs. A line leaves out the share that failed or did not finish."
     return builder.finish("cdf", "Distributions over all runs", caption)
 
 

@@ -72,8 +72,4 @@ def sampled_window_s(data: RunData, kind: str) -> float:
 
 
 def _caption(data: RunData, window_s: float) -> str:
-    return (
-        f"Bytes per second summed over all links of each class, in windows of {format_seconds(window_s)}: machines' "
-        "network interfaces, racks' links to the core, the core itself, zones' links, disks read and written. One "
-        "byte that crosses several links counts in each." + format_runs(data)
-    )
+    return f"Traffic summed over all links of each class, in bins of {format_seconds(window_s)}." + format_runs(data)

@@ -49,8 +49,4 @@ def _longer(times_s: Floats) -> Series:
     return Series(*thinned(ordered, longer))
 
 
-_CAPTION = (
-    "Share of the requests that waited for a core, and that were served, longer than a time, over all runs and "
-    "without the warm-up. Requests that still waited at the end count with their time until then. "
-    "Exponentially distributed times lie on a straight line."
-)
+_CAPTION = "Share of the requests that waited, or were served, for longer than a given time."

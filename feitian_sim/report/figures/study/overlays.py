@@ -9,37 +9,33 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import wraps
-from textwrap import fill
 from typing import Literal, TypeVar
 
 import numpy as np
 from matplotlib.lines import Line2D
+from matplotlib.patches import Patch
 
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
-from feitian_sim.report.data.latency_samples import FAILURES_NOTE
 from feitian_sim.report.data.run_curves import PERCENTS, SHARES, Quantiles, RunCurves
 from feitian_sim.report.data.series import Floats, Series, average_steps, average_windows, mean_over_runs
 from feitian_sim.report.data.variants import SweepAxis, Variants
-from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, choose_styles, paper_style
-from feitian_sim.report.figures.drawing.time_axis import draw_marks, draw_time_axis, time_scale
-from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, Scale, latency, scale_of
+from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
+from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, REQUESTS_PER_S, Scale, latency, scale_of
 
 Curve = TypeVar("Curve")
 Figure = Callable[[Variants, Layout], Drawing | Omitted]
 
 _MARKERS = 6
-#: The length of a line of the label of a panel that is one of several.
-_LABEL_CHARACTERS = 18
 #: With more variants, the latency over time has only the p99.
 _MAX_VARIANTS_WITH_MEDIAN = 3
 _PER_S = Scale(1.0, "1/s")
 #: A key changes the offered load if it changes a load's throughput by this factor.
 _LOAD_RANGE = 1.2
-_NO_REQUESTS = Omitted("no load has several requests, of which one has ended")
-_REQUESTS_NOTE = " A request that failed or was dropped counts as no faster than any other."
+_NO_REQUESTS = Omitted("no workload has several requests, of which one has ended")
 
 
 def with_few_variants(draw: Figure) -> Figure:
@@ -79,9 +75,7 @@ def _start(variants: Variants, layout: Layout, names: Sequence[str]) -> tuple[Fi
     builder.legend_title = variants.format_keys()
     # Lines stay visible where all bands overlap.
     builder.band_alpha = min(builder.band_alpha, 0.36 / len(variants.shown))
-    note = variants.describe_runs()
-    others = [name for name in names if name not in chosen]
-    return builder, chosen, note + (f" Not shown: {', '.join(others)}." if others else "")
+    return builder, chosen, variants.describe_runs()
 
 
 def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
@@ -130,47 +124,49 @@ def _find_span(variants: Variants) -> _Span:
 
 def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale: Scale, label: str) -> Panel:
     panel = builder.panel(name, time_scale(_find_span(variants)), scale, label)
-    if len(builder.heights_in) > 1:
-        text = f"{label} ({scale.unit})" if scale.unit else label
-        panel.axes.set_ylabel(fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False))
     panel.min_named = 1 if variants.axes else 2
     return panel
 
 
-def draw_step_panel(builder: FigureBuilder, variants: Variants, name: str, content: StepCurves) -> None:
-    """Add a panel with the mean curve of each variant."""
-    label, unit, curves = content
-    means = {point: average_steps(runs) for point, runs in curves.items()}
-    if unit == "ratio":
+def draw_step_panels(builder: FigureBuilder, variants: Variants, panels: Mapping[str, StepCurves]) -> None:
+    """Add panels with the mean curve of each variant. Panels of one base unit are shown in the same unit."""
+    means = {
+        name: {point: average_steps(runs) for point, runs in curves.items()} for name, (_, _, curves) in panels.items()
+    }
+    largest: dict[str, float] = {}
+    for name, (_, unit, _) in panels.items():
+        largest[unit] = max(largest.get(unit, 0.0), *(float(series.y.max()) for series in means[name].values()))
+    for name, (label, unit, _) in panels.items():
+        panel = _add_time_panel(builder, variants, name, scale_of(unit, largest[unit]), label)
+        _draw_steps(panel, variants, means[name])
+
+
+def _draw_steps(panel: Panel, variants: Variants, means: Mapping[Point, Series]) -> None:
+    scale = panel.y_scale
+    if scale == PERCENT:
         means = {point: _limit_to_whole(series) for point, series in means.items()}
     largest = max(float(series.y.max()) for series in means.values())
-    scale = scale_of(unit, largest)
-    panel = _add_time_panel(builder, variants, name, scale, label)
     for number, (point, series) in enumerate(means.items()):
         line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
         _space_markers(line, series.x, (number + 0.5) / len(means))
     top = min(1.3 * largest, max(series.largest for series in means.values()))
-    if not scale.unit and largest >= 1e6:
-        # Matplotlib would put a factor above the axis, where the marks of triggers are.
-        panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
     bottom = min(0.0, *(float(series.y.min()) for series in means.values()))
     panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
 
 
 def finish_over_time(builder: FigureBuilder, variants: Variants, name: str, title: str, caption: str) -> Drawing:
     """Add the time axis and the marks to a figure, and finish it."""
-    span, timeline = _find_span(variants), variants.timeline
-    with paper_style():
-        draw_time_axis(builder, span)
-        draw_marks(builder, timeline, 0.0, span.duration_s)
+    timeline = variants.timeline
     runs = [variants.read_runs(point) for point in variants.shown]
-    is_sampled = any(series.low is not None for own in runs if len(own) == 1 for series in own[0].byte_rates.values())
-    if is_sampled and name in ("throughput", "latency", "recovery"):
-        caption += " A load's band: the 95 % sampling error of its simulated requests."
-    if timeline.triggers and variants.axes:
-        caption += " Marks: the triggers that all variants have in run 0."
-    elif timeline.triggers and max(map(len, runs)) > 1:
-        caption += " Marks: run 0."
+    if name in ("throughput", "latency", "recovery"):
+        # Requests that fail or wait are activity too, although no line shows them.
+        ends_s = [run.active_until_s[load] for own in runs for run in own for load in run.loads]
+        builder.active_until_s = max(ends_s, default=0.0)
+    draw_time_axis(builder, _find_span(variants), timeline)
+    if max(map(len, runs)) > 1:
+        caption += " Faults: run 0." * bool(timeline.triggers)
+    elif any(line.series.low is not None for panel in builder.panels for line in panel.lines):
+        builder.mark("95 % sampling error", Patch(color=BLUE, alpha=builder.band_alpha, linewidth=0))
     return builder.finish(name, title, caption)
 
 
@@ -180,8 +176,7 @@ def _draw_over_time(
     """Draw ``panels``. ``texts`` are the figure's name, title and caption."""
     builder, names, note = _start(variants, layout, list(panels))
     with paper_style():
-        for name in names:
-            draw_step_panel(builder, variants, name, panels[name])
+        draw_step_panels(builder, variants, {name: panels[name] for name in names})
     name, title, caption = texts
     return finish_over_time(builder, variants, name, title, caption + note)
 
@@ -192,8 +187,10 @@ def collect_throughput(variants: Variants) -> dict[str, StepCurves]:
     panels: dict[str, StepCurves] = {}
     for load, answered in _collect_loads(variants, lambda run: run.request_rates).items():
         has_bytes = any(series.largest for runs in moved.get(load, {}).values() for series in runs)
-        unit, curves = ("B/s", moved[load]) if has_bytes and moved[load].keys() == answered.keys() else ("1/s", answered)
-        panels[load] = (f"throughput of {load}", unit, curves)
+        if has_bytes and moved[load].keys() == answered.keys():
+            panels[load] = (f"throughput of {load}", "B/s", moved[load])
+        else:
+            panels[load] = (f"throughput of {load}", REQUESTS_PER_S.unit, answered)
     return panels
 
 
@@ -202,41 +199,68 @@ def draw_throughput(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The throughput of each load over time."""
     if not (panels := collect_throughput(variants)):
         return _NO_REQUESTS
-    caption = "Requests of each load that were answered per second; for a load of Pangu, the bytes that it moved."
+    caption = "Successful requests per second, or bytes per second for storage workloads."
     return _draw_over_time(variants, layout, panels, ("throughput", "Throughput", caption))
 
 
 @with_few_variants
 def draw_latency(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The median and the p99 of each load's latency over time."""
-    if not (loads := _collect_loads(variants, lambda run: run.percentiles)):
-        return _NO_REQUESTS
+    if not (loads := collect_latency(variants)):
+        return Omitted("no workload has several requests, of which one has succeeded")
     builder, names, note = _start(variants, layout, list(loads))
     with paper_style():
-        for load in names:
-            _draw_latency_panel(builder, variants, load, loads[load])
-    caption = (
-        "Percentiles of the latency of the requests that ended in each window. A triangle at the end: the oldest "
-        "request that had not ended, if it is older than a window."
-    )
-    return finish_over_time(builder, variants, "latency", "Latency", caption + FAILURES_NOTE + note)
+        draw_latency_panels(builder, variants, {load: loads[load] for load in names})
+    caption = "Latency of requests by their end time. In a gap, none succeeded."
+    return finish_over_time(builder, variants, "latency", "Latency", caption + note)
 
 
-def _draw_latency_panel(
-    builder: FigureBuilder, variants: Variants, load: str, percentiles: Mapping[Point, list[dict[int, Series]]]
-) -> None:
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LatencyCurves:
+    """The latency of one workload over time."""
+
+    load: str
+    #: By variant and percent: the mean over the runs.
+    percentiles: Mapping[tuple[Point, int], Series]
+    #: The age of the oldest request that had not ended with its run; 0 if none is older than a window.
+    open_s: float
+
+    @property
+    def values_s(self) -> Floats:
+        """All latencies that are drawn."""
+        return np.concatenate([[self.open_s], *(series.y[np.isfinite(series.y)] for series in self.percentiles.values())])
+
+
+def collect_latency(variants: Variants) -> dict[str, LatencyCurves]:
+    """Return the latency of each workload of which a request has succeeded."""
     percents = PERCENTS if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN else PERCENTS[-1:]
-    curves = {
-        (point, percent): average_windows([run[percent] for run in runs])
-        for point, runs in percentiles.items()
-        for percent in percents
+    return {
+        load: LatencyCurves(
+            load=load,
+            percentiles={
+                (point, percent): average_windows([run[percent] for run in runs])
+                for point, runs in by_variant.items()
+                for percent in percents
+            },
+            open_s=max(run.oldest_open_s.get(load, 0.0) for point in by_variant for run in variants.read_runs(point)),
+        )
+        for load, by_variant in _collect_loads(variants, lambda run: run.percentiles).items()
     }
-    open_s = max(run.oldest_open_s.get(load, 0.0) for point in percentiles for run in variants.read_runs(point))
-    values_s = np.concatenate([[open_s], *(series.y[np.isfinite(series.y)] for series in curves.values())])
-    panel = _add_time_panel(builder, variants, load, _scale_durations(values_s), f"latency of {load}")
+
+
+def draw_latency_panels(builder: FigureBuilder, variants: Variants, panels: Mapping[str, LatencyCurves]) -> None:
+    """Add panels of latency over time, all in the same unit."""
+    scale = _scale_durations(np.concatenate([latencies.values_s for latencies in panels.values()]))
+    for name, latencies in panels.items():
+        panel = _add_time_panel(builder, variants, name, scale, f"latency of {latencies.load}")
+        _draw_percentiles(panel, variants, latencies)
+
+
+def _draw_percentiles(panel: Panel, variants: Variants, latencies: LatencyCurves) -> None:
+    curves = latencies.percentiles
     for number, ((point, percent), series) in enumerate(curves.items()):
         style = variants.get_style(point)
-        if len(percents) > 1:
+        if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN:
             style = replace(style, dash=SOLID if percent == 50 else DOTTED)
         if not variants.axes and style.colour == BLUE:
             # A dot shows a window between two idle ones.
@@ -245,9 +269,9 @@ def _draw_latency_panel(
         line = panel.line(label, series, style)
         if variants.axes:
             _space_markers(line, series.x, (number + 0.5) / len(curves))
-    if open_s:
-        panel.open_mark("not ended", _find_span(variants).duration_s, open_s, VERMILLION)
-    _limit_durations(panel, "y", values_s)
+    if latencies.open_s:
+        panel.open_mark("oldest unanswered", _find_span(variants).duration_s, latencies.open_s, VERMILLION)
+    _limit_durations(panel, "y", latencies.values_s)
 
 
 @with_few_variants
@@ -270,9 +294,7 @@ def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
         resource: (f"{resource.upper() if resource in ('cpu', 'gpu') else resource} utilisation", "ratio", curves)
         for resource, curves in _collect(variants, lambda run: run.utilization).items()
     }
-    caption = (
-        "Share of the resources of all machines, also of those that are down, that Fuxi's processes use (fuxi.usage)."
-    )
+    caption = "Share of all machines' resources that Fuxi's processes use."
     texts = "utilization", "Utilisation of each variant", caption
     return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no resource of Fuxi was requested")
 
@@ -281,14 +303,11 @@ def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
 def draw_job_transfers(variants: Variants, layout: Layout) -> Drawing | Omitted:
     """The input, shuffle and output rates of jobs over time (Dean and Ghemawat, OSDI 2004, figure 3)."""
     panels = {
-        name: (name, "B/s", curves)
+        name: (f"{name} rate", "B/s", curves)
         for name, curves in _collect(variants, lambda run: run.job_rates).items()
         if any(series.largest for runs in curves.values() for series in runs)
     }
-    caption = (
-        "Bytes per second that all jobs read from Pangu (input), fetch from earlier tasks (shuffle), and write to Pangu "
-        "(output, without replicas). The area under a line is the bytes moved, including those of reruns and backups."
-    )
+    caption = "Bytes per second that all jobs read, shuffle and write, including reruns."
     texts = "job-transfers", "Transfer rates of jobs", caption
     return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no job has moved data")
 
@@ -298,10 +317,7 @@ def draw_plugin_metrics(variants: Variants, layout: Layout) -> Drawing | Omitted
     """The values that plug-ins have recorded, over time."""
     recorded = _collect(variants, lambda run: run.recorded)
     panels = {name: (*describe_plugin_metric(name), curves) for name, curves in recorded.items()}
-    caption = (
-        "Mean of the values that plug-ins recorded in each window; it is 0 before the first, and holds until the next. "
-        "For a name that ends in _count, their sum so far."
-    )
+    caption = "Mean recorded value in each bin; for a count, the running total."
     texts = "plugin-metrics", "Metrics of plug-ins", caption
     return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no plug-in has recorded a metric")
 
@@ -339,27 +355,32 @@ def _draw_distributions(
     """Draw ``panels``, each the labels of x and y and samples. ``texts`` are the figure's name, title and caption."""
     builder, names, note = _start(variants, layout, list(panels))
     builder.label_break = " "
+    traced = {
+        name: {point: _trace_distribution(runs, is_tail) for point, runs in panels[name][2].items()} for name in names
+    }
+    # The slowest hundredth would squeeze the rest of a CDF.
+    shown_s = {
+        name: np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
+        for name, curves in traced.items()
+    }
+    scale = _scale_durations(np.concatenate(list(shown_s.values())))
     with paper_style():
-        for name in names:
-            x_label, y_label, samples = panels[name]
-            curves = {point: _trace_distribution(runs, is_tail) for point, runs in samples.items()}
-            # The slowest hundredth would squeeze the rest of a CDF.
-            values_s = np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
-            panel = builder.panel(name, _scale_durations(values_s), PERCENT, y_label)
+        for name, curves in traced.items():
+            x_label, y_label, _ = panels[name]
+            panel = builder.panel(name, scale, PERCENT, y_label)
             panel.min_named = 1 if variants.axes else 2
             for number, (point, (series, is_bound)) in enumerate(curves.items()):
                 line = panel.line(variants.format_values(point), series, variants.get_style(point), spread="x-band")
                 is_marked = _space_markers(line, np.log(series.y) if is_tail else series.y, (number + 0.5) / len(curves))
                 is_marked[-1] = True
                 panel.mark_bounds(line, is_bound & is_marked)
-            _limit_durations(panel, "x", values_s)
+            _limit_durations(panel, "x", shown_s[name])
             panel.axes.set_xlabel(f"{x_label} ({panel.x_scale.unit})")
             if is_tail:
                 panel.set_logarithmic("y", min(10, *(70 * series.y[-1] for series, _ in curves.values())), 100)
             else:
                 panel.axes.set_ylim(0, 100)
     name, title, caption = texts
-    note += " Hollow: a lower bound. A line leaves out the share that failed or did not finish."
     return builder.finish(name, title, caption + note)
 
 
@@ -369,11 +390,11 @@ def _draw_latencies(variants: Variants, layout: Layout, is_tail: bool) -> Drawin
         for load, samples in _collect_loads(variants, lambda run: run.latencies).items()
     }
     name, title, caption = (
-        ("latency-tail", "Tail of the latency", "that took longer than a time; p99 is at 1 %.")
+        ("latency-tail", "Tail of the latency", "took longer than a given time.")
         if is_tail
-        else ("latency-cdf", "Distribution of the latency", "that were answered within a time. The axis ends near p99.")
+        else ("latency-cdf", "Distribution of the latency", "succeeded within a given time. The axis ends near p99.")
     )
-    texts = name, title, f"Share of each load's requests after the warm-up {caption}{_REQUESTS_NOTE}"
+    texts = name, title, f"Share of the requests that {caption}"
     return _draw_distributions(variants, layout, panels, texts, is_tail=is_tail) if panels else _NO_REQUESTS
 
 
@@ -395,7 +416,7 @@ def draw_completion(variants: Variants, layout: Layout) -> Drawing | Omitted:
     samples = _collect(variants, lambda run: run.durations).get("fuxi.job_completion_s", {})
     if all(run.count <= 1 for runs in samples.values() for run in runs):
         return Omitted("no job was submitted, or no run has several after the warm-up")
-    caption = "Share of the jobs that finished within a time of their submission (fuxi.job_completion_s)."
+    caption = "Share of the jobs that finished within a time of their submission."
     panels = {"jobs": ("job completion time", "jobs", samples)}
     return _draw_distributions(variants, layout, panels, ("completion", "Completion time of jobs", caption))
 
@@ -406,10 +427,7 @@ def draw_repair_times(variants: Variants, layout: Layout) -> Drawing | Omitted:
     samples = _collect(variants, lambda run: run.durations).get("pangu.chunk_repair_after_detection_s", {})
     if all(run.open_ratio == 1 for runs in samples.values() for run in runs):
         return Omitted("nothing was repaired")
-    caption = (
-        "Share of the repairs that ended within a time (pangu.chunk_repair_after_detection_s). A replica that returns "
-        "with its server needs none."
-    )
+    caption = "Share of the repairs that ended within a time after the loss was detected."
     panels = {"restored": ("time since the loss was detected", "repairs", samples)}
     return _draw_distributions(variants, layout, panels, ("recovery-curves", "Recovery of lost replicas", caption))
 
@@ -457,11 +475,9 @@ def draw_latency_throughput(variants: Variants, layout: Layout) -> Drawing | Omi
                 line = panel.line(label or name, series, styles[label], spread="whiskers")
                 panel.mark_bounds(line, is_bound)
             _limit_durations(panel, "y", values_s)
-            panel.axes.set(
-                xlabel=f"throughput of {load} (requests/s)", xlim=(0, 1.05 * max(achieved[load].values()) or 1)
-            )
-    caption = f"Latency against the requests answered per second after the warm-up, at each value of {along.key}."
-    return builder.finish("latency-throughput", "Latency against throughput", caption + _REQUESTS_NOTE + note)
+            panel.axes.set(xlabel=f"throughput of {load} (req/s)", xlim=(0, 1.05 * max(achieved[load].values()) or 1))
+    caption = f"Latency against successful requests per second, at each value of {along.key}."
+    return builder.finish("latency-throughput", "Latency against throughput", caption + note)
 
 
 def _group_along(variants: Variants, axis: SweepAxis) -> dict[str, list[Point]]:
