@@ -30,7 +30,7 @@ def _facts(**columns):
     return {name: np.array(values) for name, values in columns.items()}
 
 
-def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle():
+def test_a_percentile_is_a_bound_with_few_requests_and_missing_where_none_succeeded():
     """After 200 fast requests, one waits from 12 s to 25 s, and another from 45 s to the end."""
     start_s = np.append(np.arange(200) / 25, 12.0)
     run = tables(
@@ -39,8 +39,8 @@ def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle(
     )
     sample = LatencySample.of(requests_of(run, "web", ["ace.page"], SUBSYSTEMS))
     curve = trace_percentile(sample, np.array([0.0, 10, 20, 30, 40, 100]), 99)
-    assert curve.y == pytest.approx([0.1, 8, 13, np.nan, 55], nan_ok=True)
-    assert curve.is_bound.tolist() == [False, True, True, False, True]
+    assert curve.y == pytest.approx([0.1, np.nan, 13, np.nan, np.nan], nan_ok=True)
+    assert curve.is_bound.tolist() == [False, False, True, False, False]
 
 
 @pytest.mark.slow

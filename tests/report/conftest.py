@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from tests.support.report.figure_rules import checking_figures
 from tests.support.report.synthetic_results import write_results
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _figures_keep_the_rules() -> Iterator[None]:
+    """Every figure that any test of the report draws is held to the rules."""
+    with checking_figures():
+        yield
 
 
 @pytest.fixture(scope="session")

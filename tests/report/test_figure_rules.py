@@ -75,9 +75,9 @@ def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_
 @pytest.mark.parametrize(
     ("scale", "values", "limits"),
     [
-        (Scale(0.01, "%"), (0.5, 1.0), (47.5, 100)),
-        (Scale(0.01, "%"), (0.5, 2.5), (40, 260)),
-        (Scale(1, "s"), (5, 7), (0, 7.1)),
+        (Scale(0.01, "%"), (0.5, 1.0), (0, 100)),
+        (Scale(0.01, "%"), (0.5, 2.5), (0, 262.5)),
+        (Scale(1, "s"), (5, 7), (0, 7.35)),
     ],
 )
 def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], limits: tuple[float, float]) -> None:

@@ -93,7 +93,7 @@ def test_the_csv_is_in_base_units(drawings: dict[str, Drawing]) -> None:
 def test_triggers_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
     for name in ("recovery", "throughput", "latency", "redundancy", "repair", "traffic"):
         marks = [row["series"] for row in rows(drawings[name]) if row["panel"] == "marks"]
-        assert [mark for mark in marks if mark != "cut"] == ["warm-up (not measured)", "rack-power-loss"]
+        assert marks == ["warm-up (not measured)", "r3 power loss"]
 
 
 def test_axes_have_units(drawings: dict[str, Drawing]) -> None:
@@ -183,7 +183,7 @@ def test_an_operation_that_lasts_a_thousand_times_longer_is_inside_the_plot(tmp_
     write_facts(folder / "runs" / "base" / "run=0000", "run.unfinished", {"time_s": DURATION_S, **still})
     drawing = Plots(folder).draw("latency")
     assert_nothing_sticks_out(drawing)
-    (mark,) = [row for row in rows(drawing) if row["series"] == "not ended"]
+    (mark,) = [row for row in rows(drawing) if row["series"] == "oldest unanswered"]
     (axes,) = [axes for axes in drawing.figure.axes if axes.get_ylabel() == "latency of serve\n(s)"]
     assert axes.get_ylim()[0] < float(mark["y"]) == 1000 < axes.get_ylim()[1]
 

@@ -7,10 +7,6 @@ import pytest
 
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.measures.incident import Effect, Timeline, Trigger, divide
-from feitian_sim.report.figures.drawing.builder import FigureBuilder
-from feitian_sim.report.figures.drawing.time_axis import draw_marks
-from feitian_sim.report.figures.drawing.units import Scale
 
 _KILL = {"kind": "process-kill", "restart_after": "2s", "target": {"leader": "nuwa.server"}}
 GROUP = {
@@ -51,8 +47,10 @@ def test_two_failovers_are_two_bars_and_two_marks(group):
     bars = [bar for bar in _list_bars(drawing, "Nuwa: no leader") if bar[0] >= 4]
     assert [start_s for start_s, _ in bars] == [4, 8]
     assert all(0 < end_s - start_s < 4 for start_s, end_s in bars)
-    marks = [(row[1], row[2]) for row in drawing.rows if row[0] == "marks" and row[2] >= 4]
-    assert marks == [("process-kill", 4), ("process-kill", 8), *(("cut", end_s) for _, end_s in bars)]
+    marks = [row for row in drawing.rows if row[0] == "marks"]
+    assert [row[6:] for row in marks] == [(4, 6), (8, 10)]
+    assert all(row[1].endswith("process kill") for row in marks)
+    assert [panel.name for panel in drawing.time_plot.panels] == ["puts", "latency of puts"]
 
 
 def test_two_short_repairs_are_two_short_bars(tmp_path):
@@ -88,33 +86,3 @@ def test_a_lone_job_has_a_gantt_chart_and_no_distribution(tmp_path):
     for name in ("throughput", "latency", "latency-cdf", "completion"):
         with pytest.raises(ScenarioError, match=r"several requests|single job"):
             results.plot(name)
-
-
-@pytest.mark.parametrize(("count", "shades", "lines"), [(2, 2, 2), (300, 0, 1)])
-def test_hundreds_of_faults_are_one_row_of_ticks(count, shades, lines):
-    triggers = tuple(
-        Trigger(name="", effect=Effect.FAULT, kind="crash", text="", start_s=2.0 * number, end_s=2.0 * number + 1)
-        for number in range(1, count + 1)
-    )
-    duration_s = 2.0 * count + 2
-    builder = FigureBuilder([1.0])
-    axes = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "a").axes
-    draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, duration_s)), 0.0, duration_s)
-    assert (len(axes.patches), len(axes.lines)) == (shades, lines)
-
-
-@pytest.mark.parametrize("kinds", [("crash", "slow", "delay"), ("crash", "crash", "crash")])
-def test_faults_that_overlap_are_bars_in_rows_of_their_own(kinds):
-    windows_s = [(1.0, 5.0), (2.0, 5.0), (3.0, 4.0)]
-    triggers = tuple(
-        Trigger(name=str(number), effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
-        for number, (kind, (start_s, end_s)) in enumerate(zip(kinds, windows_s, strict=True), start=1)
-    )
-    builder = FigureBuilder([1.0])
-    axes = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "a").axes
-    draw_marks(builder, Timeline(triggers=triggers, segments=divide(triggers, (), 0.0, 6.0)), 0.0, 6.0)
-    bars = [line for line in axes.lines if not line.get_clip_on()]
-    assert [tuple(bar.get_xdata()) for bar in bars] == windows_s
-    assert len({bar.get_transform().transform((0, 1))[1] for bar in bars}) == len(bars)
-    assert len({bar.get_color() for bar in bars}) == len(set(kinds))
-    assert not axes.patches

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
+from matplotlib.lines import Line2D
 
 import feitian_sim
 from feitian_sim.report.data.run_curves import read_run
@@ -30,4 +31,4 @@ def test_the_curve_covers_exactly_the_time_at_risk(tmp_path, model, fault_s, sam
         assert times_s[degraded[0]] == fault_s
         assert chunks[degraded[0]] == results.metrics["pangu.replicas_affected_count"]
         assert times_s[degraded[-1] + 1] == pytest.approx(fault_s + results.metrics["pangu.time_at_risk_s"])
-    assert [line.get_linestyle() for line in figure.axes[-1].lines if line.get_label() == "run"] == ["-"]
+    assert [line.get_linestyle() for line in figure.findobj(Line2D) if line.get_label() == "run"] == ["-"]

@@ -279,12 +279,11 @@ def _check_latencies(
         for (start_s, end_s), shown_s, is_bound in zip(pairwise(edges_s), series.y, series.is_bound, strict=True):
             overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
-            is_waiting = (ok | failed) & (until_s - latency_s < start_s) & (from_s >= start_s)
-            if np.isnan(shown_s) and count[is_waiting].any():
-                yield "the latency figure has a hole where requests wait", f"{panel} {label} from {start_s:g} s"
+            if np.isfinite(shown_s) and count[inside & failed].any() and not count[overlaps & ~failed].any():
+                yield "the latency figure has a value where nothing succeeded", f"{panel} {label} from {start_s:g} s"
                 return
             if np.isnan(shown_s):
-                is_wrong = "simulated" not in own and count[inside & (ok | failed)].sum() > 2 + 1 / (1 - share)
+                is_wrong = "simulated" not in own and count[inside & ok & (until_s < end_s)].any()
             else:
                 slowest_s = np.max(latency_s[inside & ok], initial=0.0)
                 slower = (ok | failed) & (np.where(failed, np.maximum(latency_s, slowest_s), latency_s) > 1.001 * shown_s)

@@ -32,7 +32,7 @@ _BYTES = (Scale(1.0, "B"), Scale(1e3, "kB"), Scale(1e6, "MB"), Scale(1e9, "GB"),
 _RUN_TIMES = (Scale(1.0, "s"), Scale(60.0, "min"), Scale(3600.0, "h"), Scale(86400.0, "d"))
 _LATENCIES = (Scale(1e-6, "µs"), Scale(1e-3, "ms"), Scale(1.0, "s"))
 #: Round widths for time windows.
-_ROUND_S = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200)
+_ROUND_S = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200)
 
 
 def run_time(duration_s: float) -> Scale:

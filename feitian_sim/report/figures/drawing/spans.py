@@ -1,0 +1,258 @@
+"""Chooses and draws the marked intervals of a time axis. The page draws the same spans from the figure's record.
+
+A fault is named above the top panel and shaded. A permanent fault is a named line, and its repair is shaded. Many faults
+are ticks. Names stand outside the panels, and no line runs through the strips, so no label crosses a line.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+import numpy as np
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch
+from matplotlib.transforms import ScaledTranslation, Transform
+
+from feitian_sim.kernel.measures.incident import Effect, Timeline, Trigger
+from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.report.data.series import Series
+from feitian_sim.report.figures.drawing.builder import FigureBuilder, Panel, measure_text
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    FAULT_EDGE,
+    FAULT_FILL,
+    GREEN,
+    MARK_GREY,
+    ORANGE,
+    PURPLE,
+    STATE_GREY,
+    VERMILLION,
+    WARMUP_FILL,
+)
+from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
+
+#: The name of the panel that has the strips, and the height of one of its rows in inches.
+STRIP_PANEL = "states"
+STRIP_ROW_IN = 0.165
+#: More faults than this are ticks.
+_MAX_NAMED = 10
+#: Maximum number of kinds of faults with their own row of ticks.
+_NAMED_KINDS = 5
+_TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
+_RULE_GREY = "#DDDDDD"
+_FONT_POINTS = 6.8
+_NAME_ROW_POINTS = 11.5
+_TICK_ROW_POINTS = 5.0
+#: How much higher a strip is if its label stands above it.
+_LABEL_ROWS = 0.7
+#: The space between a label and whatever is beside it.
+_GAP_POINTS = 3.5
+#: The most that the ticks and the label of a y axis take from the width of a figure.
+_MARGINS_IN = 0.9
+
+
+def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: float) -> list[Span]:
+    """Return the spans of the faults and operations between two times, and of the repairs after permanent faults."""
+    triggers = [
+        trigger for trigger in timeline.triggers if trigger.start_s <= end_s and not _ends_before(trigger, start_s)
+    ]
+    counts = Counter(trigger.kind for trigger in triggers)
+    named = [trigger for trigger in triggers if counts[trigger.kind] <= _MAX_NAMED]
+    if len(named) > _MAX_NAMED:
+        return _list_ticks(triggers)
+    spans = _list_ticks([trigger for trigger in triggers if counts[trigger.kind] > _MAX_NAMED])
+    for trigger in named:
+        kind = SpanKind.LINE if _is_line(trigger) else SpanKind.SHADED
+        own_end_s = duration_s if trigger.end_s is None else trigger.end_s
+        spans.append(Span(kind=kind, label=trigger.name, start_s=trigger.start_s, end_s=own_end_s))
+    losses_s = [trigger.start_s for trigger in named if trigger.effect is Effect.FAULT and _is_line(trigger)]
+    repairs = [
+        Span(kind=SpanKind.SHADED, label=period.state, start_s=period.start_s, end_s=period.end_s or duration_s)
+        for period in timeline.periods
+        if period.effect is Effect.REPAIR and period.start_s >= min(losses_s, default=np.inf)
+    ]
+    return spans + repairs if len(repairs) <= _MAX_NAMED else spans
+
+
+def _ends_before(trigger: Trigger, time_s: float) -> bool:
+    return trigger.end_s is not None and trigger.end_s < time_s
+
+
+def _is_line(trigger: Trigger) -> bool:
+    """Whether a trigger is a permanent fault or an instant. An operation that has not ended is neither."""
+    return trigger.end_s == trigger.start_s or (trigger.end_s is None and trigger.effect is Effect.FAULT)
+
+
+def _list_ticks(triggers: Sequence[Trigger]) -> list[Span]:
+    """Return ticks that are labelled by kind, the most frequent kind first. Rare kinds share a label."""
+    kinds = [kind for kind, _ in Counter(trigger.kind for trigger in triggers).most_common()]
+    # One more kind takes no more room by its name than as "1 more kind".
+    named = kinds if len(kinds) <= _NAMED_KINDS + 1 else kinds[:_NAMED_KINDS]
+    return [
+        Span(
+            kind=SpanKind.TICK,
+            label=trigger.kind if trigger.kind in named else f"{len(kinds) - len(named)} more kinds",
+            start_s=trigger.start_s,
+            end_s=trigger.start_s if trigger.end_s is None else trigger.end_s,
+        )
+        for trigger in sorted(triggers, key=lambda trigger: kinds.index(trigger.kind))
+    ]
+
+
+def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
+    """Draw the spans of a figure whose time axis has this range. The figure's data gets a row for each span."""
+    for span in builder.spans:
+        if span.kind is not SpanKind.STRIP:
+            builder.note_span(span.label, span.start_s, span.end_s)
+
+    def select(*kinds: SpanKind) -> list[Span]:
+        return [span for span in builder.spans if span.kind in kinds and span.start_s <= end_s and span.end_s >= start_s]
+
+    seconds_per_point = (end_s - start_s) / (72 * (builder.width_in - _MARGINS_IN))
+    for span in select(SpanKind.WARMUP):
+        _shade(builder, span.start_s, span.end_s, WARMUP_FILL)
+        builder.mark(span.label, Patch(facecolor=WARMUP_FILL, linewidth=0))
+    for shaded_start_s, shaded_end_s in merged([(span.start_s, span.end_s) for span in select(SpanKind.SHADED)]):
+        _shade(builder, shaded_start_s, shaded_end_s, FAULT_FILL)
+    named = select(SpanKind.SHADED, SpanKind.LINE)
+    for panel in builder.panels:
+        if panel.name == STRIP_PANEL and select(SpanKind.STRIP):
+            _draw_strips(panel, select(SpanKind.STRIP), seconds_per_point)
+            continue
+        for span in named:
+            # A shade that is too narrow to see is a line too.
+            if span.kind is SpanKind.LINE or span.end_s - span.start_s < seconds_per_point:
+                panel.axes.axvline(span.start_s / panel.x_scale.factor, color=FAULT_EDGE, linewidth=0.7, zorder=2)
+    _draw_names(builder, named, seconds_per_point)
+    for (label, ticks), colour in zip(_group(select(SpanKind.TICK)).items(), _TICK_COLOURS, strict=False):
+        _draw_markers(builder, label, [tick.start_s for tick in ticks], "|", colour)
+
+
+def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
+    """Draw markers at ``times_s`` above the top panel of a figure that has no record.
+
+    Markers other than ``|`` also get a vertical line.
+    """
+    for time_s in times_s:
+        builder.note_span(label, time_s, time_s)
+    start_s, end_s = _get_range_s(builder.panels[0])
+    if shown_s := [time_s for time_s in times_s if start_s <= time_s <= end_s]:
+        _draw_markers(builder, label, shown_s, marker, colour)
+    for panel in builder.panels if marker != "|" else ():
+        for time_s in shown_s:
+            panel.axes.axvline(time_s / panel.x_scale.factor, color=colour, linewidth=0.8, zorder=4)
+
+
+def _group(spans: Iterable[Span]) -> dict[str, list[Span]]:
+    groups: dict[str, list[Span]] = {}
+    for span in spans:
+        groups.setdefault(span.label, []).append(span)
+    return groups
+
+
+def _get_range_s(panel: Panel) -> tuple[float, float]:
+    left, right = panel.axes.get_xlim()
+    return left * panel.x_scale.factor, right * panel.x_scale.factor
+
+
+def _shade(builder: FigureBuilder, start_s: float, end_s: float, colour: str) -> None:
+    """Shade a time window in all panels, translucently, so that a fault does not hide the warm-up."""
+    for panel in builder.panels:
+        factor = panel.x_scale.factor
+        panel.axes.axvspan(start_s / factor, end_s / factor, facecolor=colour, alpha=0.7, linewidth=0, zorder=0)
+
+
+def _lift(panel: Panel, points: float) -> Transform:
+    """Return the transform in which y = 1 is that far above a panel."""
+    return panel.axes.get_xaxis_transform() + ScaledTranslation(0, points / 72, panel.axes.figure.dpi_scale_trans)
+
+
+def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point: float) -> None:
+    """Write each name above the top panel, over a bar as long as its span, in the lowest row that has room."""
+    top = builder.panels[0]
+    factor = top.x_scale.factor
+    axis_start_s, axis_end_s = _get_range_s(top)
+    taken_until_s: list[float] = []
+    for span in sorted(spans, key=lambda span: span.start_s):
+        start_s = max(span.start_s, axis_start_s)
+        end_s = start_s if span.kind is SpanKind.LINE else min(span.end_s, axis_end_s)
+        text_s = seconds_per_point * measure_text(span.label, _FONT_POINTS)
+        left_s = min(start_s, axis_end_s - text_s)
+        row = next((row for row, until_s in enumerate(taken_until_s) if until_s <= left_s), len(taken_until_s))
+        taken_until_s[row : row + 1] = [max(end_s, left_s + text_s + seconds_per_point * _GAP_POINTS)]
+        points = builder.marks_points + 1.5 + _NAME_ROW_POINTS * row
+        mark: dict[str, Any] = {"color": FAULT_EDGE, "transform": _lift(top, points), "clip_on": False}
+        if span.kind is SpanKind.SHADED:
+            top.axes.plot([start_s / factor, end_s / factor], [1, 1], linewidth=1.5, solid_capstyle="projecting", **mark)
+        elif span.start_s >= axis_start_s:
+            top.axes.plot([start_s / factor], [1], marker="v", markersize=3, markeredgewidth=0, **mark)
+        is_at_end = left_s < start_s
+        top.axes.text(
+            (axis_end_s if is_at_end else start_s) / factor,
+            1,
+            span.label,
+            transform=_lift(top, points + 3.3),
+            horizontalalignment="right" if is_at_end else "left",
+            fontsize=_FONT_POINTS,
+            color=FAULT_EDGE,
+        )
+    builder.marks_points += _NAME_ROW_POINTS * len(taken_until_s)
+
+
+def _draw_markers(builder: FigureBuilder, label: str, times_s: Sequence[float], marker: str, colour: str) -> None:
+    """Draw a row of markers above the top panel, and explain them in the legend."""
+    top = builder.panels[0]
+    start_s, _ = _get_range_s(top)
+    x = [time_s / top.x_scale.factor for time_s in times_s if time_s >= start_s]
+    style: dict[str, Any] = {"color": colour, "linestyle": "none", "marker": marker}
+    top.axes.plot(
+        x,
+        [1.0] * len(x),
+        markersize=4 if marker == "|" else 3,
+        markeredgewidth=0.4 if marker == "|" else 1.0,
+        transform=_lift(top, builder.marks_points + 3.0),
+        clip_on=False,
+        **style,
+    )
+    builder.marks_points += _TICK_ROW_POINTS
+    count = "" if len(x) == 1 else f" ({len(x):,} times)"
+    builder.mark(label + count, Line2D([], [], markersize=4, **style))
+
+
+def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) -> None:
+    """Draw a row of bars for each label. The label stands after or before its bars, or else in a row above them.
+
+    In the figure's data, x and low are a bar's start, and high is its end.
+    """
+    axes = panel.axes
+    factor = panel.x_scale.factor
+    axis_start_s, axis_end_s = _get_range_s(panel)
+    gap_s = seconds_per_point * _GAP_POINTS
+    groups = _group(spans)
+    row = 0.0
+    for number, (label, bars) in enumerate(groups.items()):
+        start_s = np.array([bar.start_s for bar in bars])
+        end_s = np.array([bar.end_s for bar in bars])
+        text_s = gap_s + seconds_per_point * measure_text(label, _FONT_POINTS)
+        if row:
+            axes.axhline(row - 0.5, color=_RULE_GREY, linewidth=0.4, zorder=1)
+        style: dict[str, Any] = {"fontsize": _FONT_POINTS, "verticalalignment": "center_baseline"}
+        if end_s.max() + text_s <= axis_end_s:
+            axes.text((end_s.max() + gap_s) / factor, row, label, **style)
+        elif start_s.min() - text_s >= axis_start_s:
+            axes.text((start_s.min() - gap_s) / factor, row, label, horizontalalignment="right", **style)
+        else:
+            left_s = max(axis_start_s, min(start_s.min(), axis_end_s - text_s))
+            axes.text(left_s / factor, row, label, **style)
+            row += _LABEL_ROWS
+        # The edge keeps an instant visible.
+        extents = list(zip(start_s / factor, (end_s - start_s) / factor, strict=True))
+        axes.broken_barh(extents, (row - 0.22, 0.44), color=STATE_GREY, linewidth=0.6, joinstyle="miter", zorder=3)
+        panel.builder.note(panel, label, Series(start_s, np.full(len(bars), float(number)), start_s, end_s))
+        row += 1
+    panel.builder.heighten(panel, STRIP_ROW_IN * (row - len(groups)))
+    axes.set(ylim=(row - 0.5, -0.6), yticks=[])
+    axes.spines["left"].set_visible(False)
+    axes.grid(visible=False)

@@ -1,0 +1,184 @@
+"""Figures over time: the marks of faults, the range of the axis, the width of bins, and gaps where nothing succeeded."""
+
+from __future__ import annotations
+
+import csv
+from itertools import combinations
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+
+import feitian_sim
+from feitian_sim.cli.main import invoke
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
+from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
+from feitian_sim.report.data.series import Series, counts, edges, fit_edges_to_stalls
+from feitian_sim.report.figures.drawing.builder import FigureBuilder
+from feitian_sim.report.figures.drawing.style import CYCLE
+from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
+from feitian_sim.report.figures.drawing.time_plot import SpanKind
+from feitian_sim.report.figures.drawing.units import Scale
+
+#: Two of three servers are down from 10.5 s to 31.5 s.
+OUTAGE = {
+    "name": "outage",
+    "duration": "44s",
+    "cluster": {"racks": 3, "machines_per_rack": 1},
+    "nuwa": {"servers": 3},
+    "load": [{"kind": "nuwa", "name": "writers", "ratios": {"put": 1}, "arrival": {"kind": "poisson", "rate": "10/s"}}],
+    "faults": [
+        {
+            "kind": "process-kill",
+            "at": "10.5s",
+            "restart_after": "21s",
+            "target": {"role": "nuwa.server", "mode": "fixed", "value": 2},
+        }
+    ],
+}
+
+
+@pytest.fixture(scope="module")
+def outage(tmp_path_factory):
+    return feitian_sim.run(OUTAGE, output=tmp_path_factory.mktemp("outage"), jobs=1)
+
+
+def _create_fault(start_s, end_s, name="r3/m2 crash", kind="machine-crash"):
+    return Trigger(name=name, effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
+
+
+def _draw(triggers, periods=(), active_until_s=100.0):
+    builder = FigureBuilder([1.5], 3.3)
+    panel = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "chunks")
+    panel.line("a", Series(np.array([0, active_until_s, 100.0]), np.array([1.0, 0, 0])), CYCLE[0], steps=True)
+    timeline = Timeline(triggers=tuple(triggers), periods=tuple(periods))
+    draw_time_axis(builder, SimpleNamespace(duration_s=100.0, warmup_s=0.0), timeline)
+    return builder.finish("a", "", "")
+
+
+@pytest.mark.parametrize("name", ["latency", "recovery"])
+def test_latency_has_a_gap_while_every_request_fails(outage, name):
+    for line in outage.plot(name).time_plot.panels[-1].lines:
+        is_inside = (line.series.x > 15) & (line.series.x < 30)
+        assert is_inside.any()
+        assert np.isnan(line.series.y[is_inside]).all()
+        assert np.isfinite(line.series.y[[0, -1]]).all()
+
+
+@pytest.mark.parametrize("percent", [50, 99, 100])
+@pytest.mark.parametrize("failure_count", [1, 500])
+@pytest.mark.parametrize("weight", [1, 40])
+def test_a_bin_of_failures_has_no_latency(percent, failure_count, weight):
+    end_s = np.concatenate([np.linspace(1, 9, 200), np.linspace(11, 19, failure_count), np.linspace(21, 29, 200)])
+    failed = (end_s > 10) & (end_s < 20)
+    sample = LatencySample(
+        end_s=end_s,
+        latency_s=np.full(len(end_s), 0.01),
+        weights=np.full(len(end_s), weight),
+        simulated=np.ones(len(end_s)),
+        failed=failed,
+        failed_start_s=end_s[failed] - 0.001,
+        open_start_s=np.zeros(0),
+    )
+    curve = trace_percentile(sample, edges(30, 10), percent)
+    assert curve.y == pytest.approx([0.01, np.nan, 0.01], nan_ok=True)
+    assert not curve.is_bound.any()
+
+
+def test_the_throughput_is_zero_for_as_long_as_nothing_succeeds(outage):
+    operations = outage.table("nuwa.operation")
+    times_s = operations["time_s"][operations["owner"].str.startswith("writers-") & (operations["error"] == "")]
+    series = outage.plot("throughput").time_plot.panels[0].lines[0].series
+    assert np.diff(series.x)[series.y[:-1] == 0].sum() == pytest.approx(np.diff(np.sort(times_s)).max())
+
+
+@pytest.mark.parametrize("stalls_s", [[(61, 68)], [(0, 7), (93, 100)], [(20.5, 27.5), (27.6, 34)], [(40.2, 42.2)]])
+@pytest.mark.parametrize("width_s", [2, 5])
+def test_a_stall_keeps_its_length_and_causes_no_spike(stalls_s, width_s):
+    times_s = np.arange(0, 100, 0.05)
+    for start_s, end_s in stalls_s:
+        times_s = times_s[(times_s < start_s) | (times_s > end_s)]
+    windows = fit_edges_to_stalls(edges(100, width_s), times_s)
+    rates = counts(times_s, windows) / np.diff(windows)
+    lost_s = 0.2 if len(stalls_s) == 1 else width_s / 2 + 0.2
+    assert np.diff(windows)[rates == 0].sum() == pytest.approx(np.diff(stalls_s).sum(), abs=lost_s)
+    assert rates.max() <= 21
+
+
+def test_random_arrivals_keep_regular_bins():
+    times_s = np.sort(np.random.default_rng(1).uniform(0, 100, 300))
+    assert fit_edges_to_stalls(edges(100, 2), times_s).tolist() == edges(100, 2).tolist()
+
+
+def test_a_permanent_fault_is_a_named_line_and_its_repair_is_shaded():
+    repair = Period(system="pangu", state="repair", effect=Effect.REPAIR, start_s=20.0, end_s=50.0)
+    drawing = _draw([_create_fault(10.0, None, "r3 lost")], [repair], active_until_s=50.0)
+    spans = [(span.kind, span.label, span.start_s) for span in drawing.time_plot.spans]
+    assert spans == [(SpanKind.LINE, "r3 lost", 10), (SpanKind.SHADED, "repair", 20)]
+    assert [text.get_text() for text in drawing.axes[0].texts] == ["r3 lost", "repair"]
+    assert [(shade.get_x(), shade.get_width()) for shade in drawing.axes[0].patches] == [(20, 30)]
+    assert 50 < drawing.time_plot.end_s < 60
+
+
+@pytest.mark.parametrize(("end_s", "least_s", "most_s"), [(15.0, 30, 35), (60.0, 60, 70), (None, 100, 100)])
+def test_the_axis_ends_soon_after_the_last_line_or_fault(end_s, least_s, most_s):
+    assert least_s <= _draw([_create_fault(10.0, end_s)], active_until_s=30.0).axes[0].get_xlim()[1] <= most_s
+
+
+@pytest.mark.parametrize(("count", "kind", "names"), [(10, SpanKind.SHADED, 10), (11, SpanKind.TICK, 0)])
+def test_more_than_ten_faults_are_ticks(count, kind, names):
+    drawing = _draw([_create_fault(9.0 * number, 9.0 * number + 1) for number in range(count)])
+    assert [span.kind for span in drawing.time_plot.spans] == [kind] * count
+    assert len(drawing.axes[0].texts) == len(drawing.axes[0].patches) == names
+
+
+@pytest.mark.parametrize("windows_s", [[(10, 50), (20, 50), (30, 40)], [(5, 6), (7, 8), (80, 81), (97, 99), (99, None)]])
+def test_names_of_faults_cross_neither_each_other_nor_the_plot(windows_s):
+    drawing = _draw([_create_fault(start_s, end_s) for start_s, end_s in windows_s])
+    (axes,) = drawing.axes
+    boxes = [text.get_window_extent() for text in axes.texts]
+    bars = [line.get_window_extent() for line in axes.lines if not line.get_clip_on() and line.get_marker() == "None"]
+    assert len(boxes) == len(windows_s)
+    assert not any(first.overlaps(second) for first, second in combinations([*boxes, axes.bbox], 2))
+    assert not any(box.overlaps(bar) for box in boxes for bar in bars)
+    assert all(drawing.bbox.contains(box.x1, box.y1) for box in boxes)
+
+
+def test_python_sets_the_time_range_and_the_bins(outage):
+    record = outage.plot("throughput", start_s=5, end_s=20, bin_s=4).time_plot
+    assert (record.start_s, record.end_s) == (5, 20)
+    assert set(np.diff(record.panels[0].lines[0].series.x)) == {4}
+
+
+@pytest.mark.parametrize(
+    ("name", "options", "message"),
+    [
+        ("latency", {"start_s": 20, "end_s": 10}, "start_s is 20"),
+        ("latency", {"start_s": "5s"}, "start_s is '5s'"),
+        ("latency", {"end_s": float("nan")}, "end_s is nan"),
+        ("latency", {"start_s": 44}, "the run ends at 44 s"),
+        ("latency", {"end_s": 45}, "the run ends at 44 s"),
+        ("latency", {"bin_s": 1e-6}, "too short"),
+        ("latency-cdf", {"end_s": 10}, "no axis of simulated time"),
+    ],
+)
+def test_a_wrong_time_is_explained(outage, name, options, message):
+    with pytest.raises(ScenarioError, match=message):
+        outage.plot(name, **options)
+
+
+@pytest.mark.slow
+def test_the_command_sets_the_time_range_and_the_bins(outage, capsys):
+    folder = outage.directory
+    assert invoke(["report", str(folder), "--format=svg", "--to=8s", "--bin=4s"]) == 0
+    rows = list(csv.DictReader((folder / "figures/throughput.csv").read_text(encoding="utf-8").splitlines()))
+    # The fault starts after the range, so it has no row.
+    assert [float(row["x"]) for row in rows if row["series"] != "no fault"] == list(range(0, 45, 4))
+    for options, message in (
+        (["--from=9s", "--to=8s"], "--to is 8s"),
+        (["--bin=0s"], "--bin is 0"),
+        (["--to=1m"], "44 s"),
+    ):
+        assert invoke(["report", str(folder), *options]) != 0
+        assert message in capsys.readouterr().err
