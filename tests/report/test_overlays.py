@@ -79,7 +79,7 @@ def test_labels_have_names_and_units(swept):
         "10/s",
         "40/s",
     ]
-    assert (axes.get_ylabel(), drawing.get_figwidth()) == ("throughput of users (1/s)", 3.3)
+    assert (axes.get_ylabel(), drawing.get_figwidth()) == ("throughput of users (req/s)", 3.3)
     assert ("marks", "machine-crash", 10, "s", None, "s", 10, 15) in drawing.rows
     (axes,) = swept.plot("sweep").axes
     assert axes.get_xlabel() == "arrival rate (1/s)"
@@ -106,7 +106,7 @@ def test_the_callers_figure_is_saved_with_the_chosen_data(swept, tmp_path: Path)
     ("name", "options", "message"),
     [
         ("completion", {}, "no job was submitted"),
-        ("pie", {}, "figures: scaling, sweep"),
+        ("pie", {}, "figures: sweep, recovery"),
         ("throughput", {"panels": "others"}, r"\(panels: users\)"),
         ("throughput", {"variants": ["1/s"]}, r"\(variants: 600/m; 40/s\)"),
         ("throughput", {"ax": Figure().subplots(2)}, "one for each panel"),
@@ -127,14 +127,14 @@ def test_the_report_has_the_figures_and_the_reasons(swept, capsys):
     assert "latency-cdf.pdf" in capsys.readouterr().out
     page = (swept.directory / "report.html").read_text()
     names = re.findall(r'<figure id="figure-([\w-]+)"', page)
-    assert names == ["sweep", "latency-throughput", "throughput", "latency", "latency-cdf", "latency-tail"]
-    assert "recovery (no chunk was under-replicated in any sample)" in page
+    assert names == ["sweep", "recovery", "throughput", "latency", "latency-throughput", "latency-cdf", "latency-tail"]
+    assert "recovery-curves (nothing was repaired)" in page
     for name in names:
         assert b"/MediaBox [ 0 0 216 " in (swept.directory / "figures" / f"{name}.pdf").read_bytes()
 
 
-def test_a_sweep_of_words_draws_points(tmp_path: Path):
-    table = feitian_sim.sweep({**QUEUE, "faults": []}, {"load[0].machine": ["r0/m0", "r0/m1"]}, output=tmp_path)
+def test_a_sweep_of_words_draws_bars(tmp_path: Path):
+    table = feitian_sim.sweep(QUEUE, {"load[0].machine": ["r0/m0", "r0/m1"]}, output=tmp_path)
     drawing = feitian_sim.load(table.attrs["directory"]).plot("sweep")
     assert [(row[1], row[4]) for row in drawing.rows] == list(
         table[table["metric"] == f"{RESPONSE}.p99"][["load[0].machine", "value"]].itertuples(index=False, name=None)

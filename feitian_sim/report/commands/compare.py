@@ -18,7 +18,7 @@ from feitian_sim.report.data.variant_table import Part, read_comparison_table
 from feitian_sim.report.model import Cell, Heading, Mark, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, tabulate_variants
 
-#: Under conditions: the recovery, and the fill of the disks.
+#: Under conditions: the values by variant, and the recovery.
 _MAIN_FIGURES = 2
 _OUTCOME_TITLE = "State of the data at the end"
 

@@ -206,6 +206,12 @@ def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Serie
     return step_series(windows, [ended / np.diff(windows)])
 
 
+def trace_repair(run: Tables) -> Series:
+    """Return the steps of the bytes per second that repairs wrote."""
+    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+    return step_series(windows, [copy_rate(run, "repair", windows)])
+
+
 def _trace_bytes(run: Tables, load: str) -> Series:
     windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
     done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)

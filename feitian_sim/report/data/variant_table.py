@@ -43,11 +43,6 @@ class VariantRow:
     #: What the reference values are; empty without any.
     reference_label: str = ""
 
-    @property
-    def differs(self) -> bool:
-        """Whether two variants that have a value have different means."""
-        return len({value.mean for value in self.values if value}) > 1
-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VariantVerdict:
@@ -103,19 +98,33 @@ def read_sweep_rows(summary: Part, definitions: Sequence[TableRow]) -> list[Vari
 
 
 def read_comparison_table(document: Part, labels: Mapping[str, str]) -> VariantTable:
-    """Return a table of a comparison, from comparison.json. ``labels`` has the point under each column's heading.
+    """Return a table of a comparison, from comparison.json. ``labels`` has the point under each column's heading."""
+    definitions = [TableRow(**stored) for stored in document["rows"]]
+    return VariantTable(
+        axes=document["axes"],
+        variants=list(labels),
+        run_counts=[document["run_counts"].get(label, 0) for label in labels.values()],
+        rows=read_comparison_rows(document, definitions, list(labels.values())),
+        expectations={
+            entry["text"]: [_read_verdict(entry["variants"].get(label)) for label in labels.values()]
+            for entry in document["expectations"]
+        },
+    )
+
+
+def read_comparison_rows(document: Part, definitions: Sequence[TableRow], labels: Sequence[str]) -> list[VariantRow]:
+    """Return any values of a comparison, for the points with these labels.
 
     A row is left out if only the variants under other conditions have it.
     """
     metrics = {metric["name"]: metric for metric in document["metrics"]}
     shares = metrics.get(SIMULATED_SHARE, {}).get("variants", {})
     rows = []
-    for stored in document["rows"]:
-        definition = TableRow(**stored)
+    for definition in definitions:
         metric = metrics.get(definition.name, {"label": definition.label, "unit": "", "variants": {}})
         reference = metric.get("reference", {"quantity": "", "values": {}})
         values = []
-        for label in labels.values():
+        for label in labels:
             estimate = metric["variants"].get(label)
             values.append(
                 _read_value(
@@ -137,16 +146,17 @@ def read_comparison_table(document: Part, labels: Mapping[str, str]) -> VariantT
                     reference_label=reference["quantity"],
                 )
             )
-    return VariantTable(
-        axes=document["axes"],
-        variants=list(labels),
-        run_counts=[document["run_counts"].get(label, 0) for label in labels.values()],
-        rows=rows,
-        expectations={
-            entry["text"]: [_read_verdict(entry["variants"].get(label)) for label in labels.values()]
-            for entry in document["expectations"]
-        },
-    )
+    return rows
+
+
+def list_definitions(document: Part, expected: Sequence[str]) -> list[TableRow]:
+    """Return the rows of ``show`` in a summary.json or comparison.json, or else its table and the ``expected`` values.
+
+    A value that is no row of the table has no group.
+    """
+    stored = {row["name"]: TableRow(**row) for row in document["rows"]}
+    names = dict.fromkeys(document["show"] or (*stored, *expected))
+    return [stored.get(name) or TableRow(group="", name=name, label=name) for name in names]
 
 
 def _list_points(summary: Part) -> list[Part]:

@@ -193,7 +193,7 @@ class Variants:
 
     def describe_runs(self) -> str:
         """Return the sentence of a caption on the runs behind each line."""
-        count = max(len(self.read_runs(point)) for point in self.shown)
+        count = max((len(self._list_runs(point)) for point in self.shown), default=0)
         return f" Means of {count} runs, with 95 % intervals." if count > 1 else " One run of each variant."
 
     def open_runs(self, point: Point) -> Iterator[Tables]:

@@ -92,7 +92,7 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     assert during["20, r5"] / during["1, r5"] < 0.95 * overall["20, r5"] / overall["1, r5"]
     times_s = results.overview.loc[("R5", TIME)]
     assert times_s["20"] == results.values(TIME)["20, r5"]
-    first, second = results.plot("recovery").axes
+    first, second = results.plot("recovery-by-condition").axes
     assert [line.get_color() for line in first.lines] == [line.get_color() for line in second.lines]
     assert times_s["1"] <= second.get_xlim()[1] < 1.2 * times_s["1"]
     throughput = results.plot("throughput", condition="r5")

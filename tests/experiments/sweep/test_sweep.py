@@ -138,7 +138,7 @@ def test_a_sweep_draws_each_row_that_differs(queue: Path, tmp_path: Path, capsys
 @pytest.mark.parametrize(
     ("axes", "reason"),
     [
-        (("cluster.machine.cores=1,2", "duration=1s,2s", "cluster.racks=1,2"), "one or two axes, and 3 vary"),
+        (("cluster.machine.memory=1GiB,2GiB", "load=[]"), "differs between the variants"),
     ],
 )
 def test_a_sweep_without_a_figure_says_why(

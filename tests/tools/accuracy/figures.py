@@ -397,7 +397,7 @@ def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[F
             yield from _check_percentiles(figure, series, metric, result)
     if not (samples := _read_frame(tables, "pangu.redundancy")).empty:
         missing = samples["chunks"].where(samples["missing"] > 0, 0).groupby(samples["time_s"]).sum()
-        series = overlays["recovery"]["chunks"][0] if overlays["recovery"] else Series(np.zeros(1), np.zeros(1))
+        series, _ = overlays["recovery"].get("chunks", (Series(np.zeros(1), np.zeros(1)), ""))
         shown = series.y[np.searchsorted(series.x, missing.index, side="right") - 1]
         is_stale = shown[-1] > missing.iloc[len(missing) * 9 // 10 - 1 :].max()
         # The curve also has the losses between two samples, whose peak the series of groups at risk records.

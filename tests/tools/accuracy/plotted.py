@@ -91,7 +91,11 @@ def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str
     lookup, variants = _build_lookup(result), Variants(Path())
     runs = [reduce_run(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
     vars(variants).update(
-        points=points, _list_runs=lambda _: True, read_runs=lambda _: runs, read_shortfalls=lambda _: []
+        points=points,
+        _list_runs=lambda _: [Path()],
+        open_runs=lambda _: iter([result.tables]),
+        read_runs=lambda _: runs,
+        read_shortfalls=lambda _: [],
     )
     recorders = {name: _Recorder() for name in names}
     with patch.multiple(overlays, draw_time_axis=_Sink(), paper_style=ExitStack):

@@ -15,7 +15,8 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.transforms import ScaledTranslation, Transform
 
-from feitian_sim.kernel.measures.incident import Effect, Timeline, Trigger
+from feitian_sim.experiments.answer.text import get_system_name
+from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
 from feitian_sim.kernel.measures.intervals import merged
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import FigureBuilder, Panel, measure_text
@@ -32,10 +33,13 @@ from feitian_sim.report.figures.drawing.style import (
     WARMUP_FILL,
 )
 from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
+from feitian_sim.report.figures.drawing.units import Scale
 
 #: The name of the panel that has the strips, and the height of one of its rows in inches.
 STRIP_PANEL = "states"
 STRIP_ROW_IN = 0.165
+#: The height of the bars of one variant, in rows.
+_VARIANT_ROWS = 0.5
 #: More faults than this are ticks.
 _MAX_NAMED = 10
 #: Maximum number of kinds of faults with their own row of ticks.
@@ -74,6 +78,31 @@ def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: flo
         if period.effect is Effect.REPAIR and period.start_s >= min(losses_s, default=np.inf)
     ]
     return spans + repairs if len(repairs) <= _MAX_NAMED else spans
+
+
+def list_strips(timeline: Timeline, duration_s: float) -> list[Span]:
+    """Return a strip for each period of each system, in order of time."""
+    periods = sorted(timeline.periods, key=lambda period: period.start_s)
+    return [create_strip(f"{get_system_name(period.system)}: {period.state}", period, duration_s) for period in periods]
+
+
+def create_strip(label: str, interval: Period | Trigger, duration_s: float) -> Span:
+    """Return the strip of a period or a trigger. If that has not ended, the strip ends with the run."""
+    end_s = duration_s if interval.end_s is None else interval.end_s
+    return Span(kind=SpanKind.STRIP, label=label, start_s=interval.start_s, end_s=end_s)
+
+
+def measure_strips_in(strips: Sequence[Span]) -> float:
+    """Return the height of the panel of these strips, in inches."""
+    return STRIP_ROW_IN * max(2, len({strip.state or strip.label for strip in strips})) + 0.1
+
+
+def add_strips(builder: FigureBuilder, time_scale: Scale, strips: Sequence[Span]) -> Panel:
+    """Add the panel of strips. They are drawn with the time axis."""
+    panel = builder.panel(STRIP_PANEL, time_scale, Scale(1.0, ""), "states")
+    if panel in builder.panels:
+        builder.spans.extend(strips)
+    return panel
 
 
 def _ends_before(trigger: Trigger, time_s: float) -> bool:
@@ -169,6 +198,12 @@ def _lift(panel: Panel, points: float) -> Transform:
     return panel.axes.get_xaxis_transform() + ScaledTranslation(0, points / 72, panel.axes.figure.dpi_scale_trans)
 
 
+def _shorten(label: str, width_points: float) -> str:
+    """Return a label, without its end if it is wider than the axis."""
+    share = width_points / max(measure_text(label, _FONT_POINTS), 1.0)
+    return label if share >= 1 else label[: max(1, int(share * len(label)) - 2)] + "\N{HORIZONTAL ELLIPSIS}"
+
+
 def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point: float) -> None:
     """Write each name above the top panel, over a bar as long as its span, in the lowest row that has room."""
     top = builder.panels[0]
@@ -178,7 +213,8 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point
     for span in sorted(spans, key=lambda span: span.start_s):
         start_s = max(span.start_s, axis_start_s)
         end_s = start_s if span.kind is SpanKind.LINE else min(span.end_s, axis_end_s)
-        text_s = seconds_per_point * measure_text(span.label, _FONT_POINTS)
+        label = _shorten(span.label, (axis_end_s - axis_start_s) / seconds_per_point)
+        text_s = seconds_per_point * measure_text(label, _FONT_POINTS)
         left_s = min(start_s, axis_end_s - text_s)
         row = next((row for row, until_s in enumerate(taken_until_s) if until_s <= left_s), len(taken_until_s))
         taken_until_s[row : row + 1] = [max(end_s, left_s + text_s + seconds_per_point * _GAP_POINTS)]
@@ -192,7 +228,7 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point
         top.axes.text(
             (axis_end_s if is_at_end else start_s) / factor,
             1,
-            span.label,
+            label,
             transform=_lift(top, points + 3.3),
             horizontalalignment="right" if is_at_end else "left",
             fontsize=_FONT_POINTS,
@@ -224,35 +260,58 @@ def _draw_markers(builder: FigureBuilder, label: str, times_s: Sequence[float], 
 def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) -> None:
     """Draw a row of bars for each label. The label stands after or before its bars, or else in a row above them.
 
-    In the figure's data, x and low are a bar's start, and high is its end.
+    The bars of a state in several variants stand below each other, with one label.
     """
     axes = panel.axes
     factor = panel.x_scale.factor
     axis_start_s, axis_end_s = _get_range_s(panel)
     gap_s = seconds_per_point * _GAP_POINTS
-    groups = _group(spans)
+    groups: dict[str, list[Span]] = {}
+    for span in spans:
+        groups.setdefault(span.state or span.label, []).append(span)
+    numbers = {label: number for number, label in enumerate(_group(spans))}
     row = 0.0
-    for number, (label, bars) in enumerate(groups.items()):
+    for label, bars in groups.items():
+        by_variant = _group(bars)
+        middle = row + _VARIANT_ROWS * (len(by_variant) - 1) / 2
         start_s = np.array([bar.start_s for bar in bars])
         end_s = np.array([bar.end_s for bar in bars])
         text_s = gap_s + seconds_per_point * measure_text(label, _FONT_POINTS)
         if row:
             axes.axhline(row - 0.5, color=_RULE_GREY, linewidth=0.4, zorder=1)
         style: dict[str, Any] = {"fontsize": _FONT_POINTS, "verticalalignment": "center_baseline"}
-        if end_s.max() + text_s <= axis_end_s:
-            axes.text((end_s.max() + gap_s) / factor, row, label, **style)
+        if end_s.max() + gap_s + text_s <= axis_end_s:
+            axes.text((end_s.max() + 2 * gap_s) / factor, middle, label, **style)
         elif start_s.min() - text_s >= axis_start_s:
-            axes.text((start_s.min() - gap_s) / factor, row, label, horizontalalignment="right", **style)
+            axes.text((start_s.min() - gap_s) / factor, middle, label, horizontalalignment="right", **style)
         else:
             left_s = max(axis_start_s, min(start_s.min(), axis_end_s - text_s))
             axes.text(left_s / factor, row, label, **style)
             row += _LABEL_ROWS
-        # The edge keeps an instant visible.
-        extents = list(zip(start_s / factor, (end_s - start_s) / factor, strict=True))
-        axes.broken_barh(extents, (row - 0.22, 0.44), color=STATE_GREY, linewidth=0.6, joinstyle="miter", zorder=3)
-        panel.builder.note(panel, label, Series(start_s, np.full(len(bars), float(number)), start_s, end_s))
-        row += 1
+        for own_label, own in by_variant.items():
+            _draw_bars(panel, own, row, numbers[own_label])
+            row += _VARIANT_ROWS
+        row += 1 - _VARIANT_ROWS
     panel.builder.heighten(panel, STRIP_ROW_IN * (row - len(groups)))
     axes.set(ylim=(row - 0.5, -0.6), yticks=[])
     axes.spines["left"].set_visible(False)
     axes.grid(visible=False)
+
+
+def _draw_bars(panel: Panel, bars: Sequence[Span], row: float, number: int) -> None:
+    """Draw the bars of one label. Those of a variant have its colour, and the last one ends in its marker.
+
+    In the figure's data, x and low are a bar's start, high is its end, and y is ``number``.
+    """
+    factor = panel.x_scale.factor
+    start_s = np.array([bar.start_s for bar in bars])
+    end_s = np.array([bar.end_s for bar in bars])
+    style = bars[0].style
+    height = 0.2 if style else 0.44
+    extents = list(zip(start_s / factor, (end_s - start_s) / factor, strict=True))
+    colour = style.colour if style else STATE_GREY
+    # The edge keeps an instant visible.
+    panel.axes.broken_barh(extents, (row - height / 2, height), color=colour, linewidth=0.6, joinstyle="miter", zorder=3)
+    if style and end_s.max() < _get_range_s(panel)[1]:
+        panel.axes.plot([end_s.max() / factor], [row], color=colour, marker=style.marker, markersize=4, zorder=4)
+    panel.builder.note(panel, bars[0].label, Series(start_s, np.full(len(bars), float(number)), start_s, end_s))

@@ -62,6 +62,9 @@ class Span:
     label: str
     start_s: float
     end_s: float
+    #: For a strip of one variant: its label without the variant's name, and the line of the variant.
+    state: str = ""
+    style: SeriesStyle | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

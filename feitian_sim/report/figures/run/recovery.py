@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAIR_TIMES, THROUGHPUTS
-from feitian_sim.kernel.measures.incident import Period, Trigger
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.spans import STRIP_PANEL, STRIP_ROW_IN
+from feitian_sim.report.figures.drawing.spans import add_strips, create_strip, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_axis import time_scale
-from feitian_sim.report.figures.drawing.time_plot import Span, SpanKind
-from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run.loads import RunVariants
 from feitian_sim.report.figures.run.redundancy import levels, redundancy_panel
 from feitian_sim.report.figures.run.repair import repair_panel, repaired
@@ -39,19 +35,18 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if 0 < len(throughputs) <= _MAX_LOADS_WITH_LATENCY and find_shortfall(shortfalls, *LATENCIES) is None:
         latencies = {f"latency of {load}": curves for load, curves in overlays.collect_latency(variants).items()}
     heights_in = [_PANEL_IN] * (has_levels + has_repair + len(throughputs) + len(latencies))
-    periods = sorted(data.timeline.periods, key=lambda period: period.start_s)
-    strips = [_create_strip(data, f"{get_system_name(period.system)}: {period.state}", period) for period in periods]
+    strips = list_strips(data.timeline, data.duration_s)
     if not strips and not heights_in:
-        strips = [_create_strip(data, trigger.kind, trigger) for trigger in data.timeline.triggers]
+        strips = [create_strip(trigger.kind, trigger, data.duration_s) for trigger in data.timeline.triggers]
     if strips:
-        heights_in.insert(0, STRIP_ROW_IN * max(2, len({strip.label for strip in strips})) + 0.1)
+        heights_in.insert(0, measure_strips_in(strips))
     if not heights_in:
         return Omitted("the times of the repair are withheld")
     heights_in[-1] += _AXIS_IN * (len(heights_in) < 3)
     builder = FigureBuilder(heights_in, width_in)
     with paper_style():
-        if strips and builder.panel(STRIP_PANEL, time_scale(data), Scale(1.0, ""), "states") in builder.panels:
-            builder.spans += strips
+        if strips:
+            add_strips(builder, time_scale(data), strips)
         if has_levels:
             redundancy_panel(builder, data)
         if has_repair:
@@ -61,8 +56,3 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             overlays.draw_latency_panels(builder, variants, latencies)
     caption = "How the systems reacted, and what the workloads got." if throughputs else "How the systems reacted."
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery", caption + variants.describe_runs())
-
-
-def _create_strip(data: RunData, label: str, interval: Period | Trigger) -> Span:
-    end_s = data.duration_s if interval.end_s is None else interval.end_s
-    return Span(kind=SpanKind.STRIP, label=label, start_s=interval.start_s, end_s=end_s)

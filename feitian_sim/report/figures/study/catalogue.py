@@ -16,7 +16,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted,
 from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.figures.drawing.style import COLUMN_IN
 from feitian_sim.report.figures.run import shown_distributions
-from feitian_sim.report.figures.study import comparison, overlays, scaling
+from feitian_sim.report.figures.study import comparison, overlays, recovery, scaling
 from feitian_sim.report.figures.study import conditions as condition_figures
 from feitian_sim.report.figures.study import sweep as sweep_figure
 from feitian_sim.report.plots import Plotter, as_list
@@ -40,46 +40,43 @@ def _showing(draw: _Figure, *names: str) -> _Figure:
 
 
 OVERLAYS: _Figures = {
-    "cdf": shown_distributions.draw,
-    "latency-throughput": _showing(overlays.draw_latency_throughput, *LATENCIES),
-    "completion": overlays.draw_completion,
-    "job-transfers": overlays.draw_job_transfers,
+    "recovery": recovery.draw,
     "throughput": _showing(overlays.draw_throughput, *THROUGHPUTS),
-    "recovery": _showing(overlays.draw_recovery, *REPAIR_TIMES),
     "latency": _showing(overlays.draw_latency, *LATENCIES),
+    "latency-throughput": _showing(overlays.draw_latency_throughput, *LATENCIES),
     "latency-cdf": _showing(overlays.draw_latency_cdf, *LATENCIES),
     "latency-tail": _showing(overlays.draw_latency_tail, *LATENCIES),
+    "cdf": shown_distributions.draw,
+    "completion": overlays.draw_completion,
+    "job-transfers": overlays.draw_job_transfers,
     "utilization": overlays.draw_utilization,
     "recovery-curves": _showing(overlays.draw_repair_times, *REPAIR_TIMES),
     "plugin-metrics": overlays.draw_plugin_metrics,
 }
-_METRICS: _Figures = {
-    "scaling": lambda variants, layout: scaling.draw(variants.folder, layout.width_in or COLUMN_IN),
-    "sweep": sweep_figure.draw,
-}
-#: These come first, and show all conditions.
-_MAIN_FIGURES = ("recovery", "disk-fill")
-
-
-def _draw_recovery(compared: comparison.Compared, layout: Layout) -> Drawing | Omitted:
-    return (condition_figures.draw_recovery if compared.conditions else OVERLAYS["recovery"])(compared, layout)
+#: These show all conditions of a comparison, unless one is chosen.
+_OF_ALL_CONDITIONS = ("sweep", "recovery-by-condition", "disk-fill")
 
 
 def _name_condition(drawing: Drawing, compared: comparison.Compared) -> Drawing:
-    if compared.conditions and drawing.name not in _MAIN_FIGURES:
+    if compared.conditions and drawing.name not in _OF_ALL_CONDITIONS:
         drawing.title += f" ({compared.condition})"
     return drawing
 
 
-#: The figures of each kind of study, in the order in which they follow the main one.
+def _draw_scaling(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    return scaling.draw(variants.folder, layout.width_in or COLUMN_IN)
+
+
+#: The figures of each kind of study, in the order of its page. The first is the main one.
 FIGURES: Mapping[str, _Figures] = {
-    "sweep": {**_METRICS, **OVERLAYS},
+    "sweep": {"sweep": sweep_figure.draw, **OVERLAYS, "scaling": _draw_scaling},
     "compare": {
+        "sweep": sweep_figure.draw,
+        "recovery-by-condition": condition_figures.draw_recovery,
+        **OVERLAYS,
+        "disk-fill": condition_figures.draw_disk_fill,
         "pareto": comparison.draw_metric_pairs,
         "detection": comparison.detection_of_variants,
-        **OVERLAYS,
-        "recovery": _draw_recovery,
-        "disk-fill": condition_figures.draw_disk_fill,
     },
 }
 
@@ -87,8 +84,7 @@ FIGURES: Mapping[str, _Figures] = {
 def draw_study(kind: str, folder: Path, width_in: float | None = None) -> Gallery:
     """Draw every figure of a kind of study that has data."""
     variants = comparison.Compared(folder)
-    names = sorted(FIGURES[kind], key=lambda name: name not in _MAIN_FIGURES)
-    drawn = {name: FIGURES[kind][name](variants, Layout(width_in)) for name in names}
+    drawn = {name: draw(variants, Layout(width_in)) for name, draw in FIGURES[kind].items()}
     return Gallery(
         tuple(_name_condition(figure, variants) for figure in drawn.values() if isinstance(figure, Drawing)),
         {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
@@ -110,7 +106,7 @@ class StudyPlots(Plotter):
         names: Mapping[str, str] | None = None,
         condition: str | None = None,
     ) -> Drawing:
-        if variants and name in self._figures and name not in (*OVERLAYS, *_MAIN_FIGURES):
+        if variants and name in self._figures and name not in (*OVERLAYS, "recovery-by-condition", "disk-fill"):
             raise ScenarioError(f"{name!r} shows all variants; these figures take a choice: {', '.join(OVERLAYS)}")
         self._variants.chosen = as_list(variants)
         self._variants.set_names(names or {})
@@ -120,5 +116,7 @@ class StudyPlots(Plotter):
 
 def no_figure_reason(folder: Path) -> str:
     """Return why the folder of a sweep has no figure; empty if it has one, or is of another kind."""
-    is_bare = StudyFolder(folder).manifest.get("kind") == "sweep" and not any(folder.glob("figures/*"))
-    return drawn.reason if is_bare and isinstance(drawn := sweep_figure.draw(Variants(folder), Layout()), Omitted) else ""
+    if StudyFolder(folder).manifest.get("kind") != "sweep" or any(folder.glob("figures/*")):
+        return ""
+    drawn = sweep_figure.draw(comparison.Compared(folder), Layout())
+    return drawn.reason if isinstance(drawn, Omitted) else ""

@@ -59,10 +59,14 @@ class Compared(Variants):
         return document
 
     @cached_property
+    def is_comparison(self) -> bool:
+        """Whether the folder is that of a comparison with results, and not of a sweep."""
+        return (self.folder / "comparison.json").is_file()
+
+    @cached_property
     def conditions(self) -> dict[str, Part]:
         """The conditions by name; empty for a sweep."""
-        path = self.folder / "comparison.json"
-        return {entry["name"]: entry for entry in self.document.get("conditions", ())} if path.is_file() else {}
+        return {entry["name"]: entry for entry in self.document.get("conditions", ())} if self.is_comparison else {}
 
     @property
     def condition(self) -> str:
@@ -173,7 +177,7 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
     if not named:
         return Omitted("the variants differ in fewer than two metrics of the table")
     pairs = [named[name] for name in layout.select(list(named), _PANELS)]
-    builder = layout.create_builder(len(pairs), 2.2, min(2, len(pairs)))
+    builder = layout.create_builder(len(pairs), 1.6, min(2, len(pairs)))
     builder.legend_title = compared.format_keys()
     with paper_style():
         for label in compared.labels:
@@ -182,7 +186,7 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
             _draw_pair(builder, compared, across, up)
         while builder.has_room:
             builder.leave_empty()
-    caption = "Each variant at its mean over runs, with 95 % intervals. Hollow: a lower bound."
+    caption = "Each variant at its mean over runs, with 95 % intervals."
     return builder.finish("pareto", "Metrics against each other", caption)
 
 
@@ -202,7 +206,7 @@ def list_metric_pairs(compared: Compared) -> list[tuple[Part, Part]]:
 def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Part) -> None:
     xs, ys = compared.values(across["name"]), compared.values(up["name"])
     x_scale, y_scale = _scale(compared, across["name"]), _scale(compared, up["name"])
-    panel = builder.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 30))
+    panel = builder.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 20))
     both = [label for label in compared.labels if label in xs and label in ys]
     for label in both:
         x, y = np.array(xs[label]) / x_scale.factor, np.array(ys[label]) / y_scale.factor
@@ -212,8 +216,8 @@ def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Par
     panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)
     if both:
-        _spread_out(panel.axes, "x", [xs[label][0] / x_scale.factor for label in both], across["unit"] == "s")
-        _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both], up["unit"] == "s")
+        _spread_out(panel.axes, "x", [xs[label][0] / x_scale.factor for label in both])
+        _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both])
 
 
 def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bound: bool) -> None:
@@ -235,8 +239,8 @@ def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bou
         panel.builder.mark_hollow()
 
 
-def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float], from_zero: bool) -> None:
-    """Use a logarithmic axis if values differ by orders of magnitude, and leave room around the points."""
+def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float]) -> None:
+    """Use a logarithmic axis if values differ by orders of magnitude, and otherwise one that includes zero."""
     if min(values) > 0 and max(values) > 20 * min(values):
         getattr(axes, f"set_{which}scale")("log")
         axis = axes.xaxis if which == "x" else axes.yaxis
@@ -246,10 +250,7 @@ def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float], f
         # Intervals of quantities that cannot be negative may reach below zero; the axis does not.
         axes.locator_params(axis=which, nbins=5)
         low, high = getattr(axes, f"get_{which}lim")()
-        if from_zero:
-            getattr(axes, f"set_{which}lim")(0.0, max(high, 1.08 * max(values)))
-        elif low < 0 <= min(values):
-            getattr(axes, f"set_{which}lim")(min(0.0, -0.08 * max(values)), high)
+        getattr(axes, f"set_{which}lim")(low if min(values) < 0 else 0.0, max(high, 1.08 * max(values), 0.0))
 
 
 def _scale(compared: Compared, metric: str) -> Scale:

@@ -50,10 +50,12 @@ class _Recovery:
 
 def draw_recovery(compared: Compared, layout: Layout) -> Drawing | Omitted:
     """Draw the chunks that miss replicas, or else the imbalance, from the start of each incident to its end."""
+    if not compared.conditions:
+        return Omitted("the comparison has no conditions")
     recoveries = {}
     for name, points in _group_points(compared, COPY_TIMES).items():
         if traces := _collect_traces(compared, points, _trace_missing):
-            recoveries[name] = _Recovery("under-replicated chunks", "", traces)
+            recoveries[name] = _Recovery("chunks degraded", "", traces)
         elif traces := _collect_traces(compared, points, _trace_imbalance):
             recoveries[name] = _Recovery("imbalance", "ratio", traces)
     if not recoveries:
@@ -64,10 +66,10 @@ def draw_recovery(compared: Compared, layout: Layout) -> Drawing | Omitted:
         for name in names:
             _draw_recovery_panel(builder, compared, name, recoveries[name])
     caption = (
-        "Chunks that miss a replica or a piece; after a planned change, the difference in fill between the fullest and "
-        "the emptiest server. Means over the runs. Each panel has its own axes."
+        "Chunks degraded; after a planned change, the difference in fill between the fullest and the emptiest server. "
+        "Means over the runs."
     )
-    return _finish(builder, "recovery", "Recovery under each condition", caption)
+    return _finish(builder, "recovery-by-condition", "Recovery under each condition", caption)
 
 
 def draw_disk_fill(compared: Compared, layout: Layout) -> Drawing | Omitted:

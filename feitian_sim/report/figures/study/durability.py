@@ -72,9 +72,7 @@ def pareto(document: Part) -> Drawing | Omitted:
     return builder.finish(
         "pareto",
         "Durability against what it costs",
-        "Each variant with its 95 % intervals. Ringed and joined: no other variant is better in one and at least as "
-        "good in the other of the two. Hollow: only a bound, as the method leaves something out. Variants without an "
-        "answer, or which cannot lose data, are not drawn.",
+        "Each variant with its 95 % intervals. Variants without a result, or that cannot lose data, are not drawn.",
     )
 
 
@@ -160,8 +158,7 @@ def methods(document: Part) -> Drawing | Omitted:
     return builder.finish(
         "methods",
         "The methods side by side",
-        "The expected loss by each applicable method, with its 95 % interval, which is cut off at 4. Hollow: "
-        "a lower bound, as the method leaves something out.",
+        "The expected data loss by each applicable method, with its 95 % interval. The axis ends at 4 at most.",
     )
 
 

@@ -72,10 +72,15 @@ def _start(variants: Variants, layout: Layout, names: Sequence[str]) -> tuple[Fi
     """Return the builder, the panels to draw, and the end of the caption."""
     chosen = layout.select(names)
     builder = layout.create_builder(len(chosen), 2.1 if len(chosen) == 1 else 1.5)
+    prepare_overlay(builder, variants)
+    return builder, chosen, variants.describe_runs()
+
+
+def prepare_overlay(builder: FigureBuilder, variants: Variants) -> None:
+    """Prepare a figure for a line of each variant: the title of its legend, and the shade of its bands."""
     builder.legend_title = variants.format_keys()
     # Lines stay visible where all bands overlap.
     builder.band_alpha = min(builder.band_alpha, 0.36 / len(variants.shown))
-    return builder, chosen, variants.describe_runs()
 
 
 def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
@@ -122,8 +127,13 @@ def _find_span(variants: Variants) -> _Span:
     return _Span(max(run.duration_s for run in firsts), min(run.warmup_s for run in firsts))
 
 
+def scale_time(variants: Variants) -> Scale:
+    """Return the unit of the time axis."""
+    return time_scale(_find_span(variants))
+
+
 def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale: Scale, label: str) -> Panel:
-    panel = builder.panel(name, time_scale(_find_span(variants)), scale, label)
+    panel = builder.panel(name, scale_time(variants), scale, label)
     panel.min_named = 1 if variants.axes else 2
     return panel
 
@@ -272,19 +282,6 @@ def _draw_percentiles(panel: Panel, variants: Variants, latencies: LatencyCurves
     if latencies.open_s:
         panel.open_mark("oldest unanswered", _find_span(variants).duration_s, latencies.open_s, VERMILLION)
     _limit_durations(panel, "y", latencies.values_s)
-
-
-@with_few_variants
-def draw_recovery(variants: Variants, layout: Layout) -> Drawing | Omitted:
-    """The chunks that miss replicas, over time."""
-    curves = _collect(variants, lambda run: run.missing).get("chunks", {})
-    if not any(series.largest for runs in curves.values() for series in runs):
-        return Omitted("no chunk was under-replicated in any sample")
-    caption = (
-        "Chunks that miss a replica, or stripes that miss a piece, on disks that work and can be reached, as sampled."
-    )
-    panels = {"chunks": ("under-replicated chunks", "", curves)}
-    return _draw_over_time(variants, layout, panels, ("recovery", "Recovery of each variant", caption))
 
 
 @with_few_variants

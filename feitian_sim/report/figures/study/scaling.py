@@ -65,8 +65,8 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
     return builder.finish(
         "scaling",
         "Throughput against the size of the cluster",
-        "Bytes that all clients together read and write per second, against the number of servers; dotted: in proportion "
-        "to the smallest cluster. Below: throughput per server, as a share of that in the smallest cluster.",
+        "Bytes per second of all clients; dotted: linear scaling. Below: throughput per server, relative to the "
+        "smallest cluster.",
     )
 
 

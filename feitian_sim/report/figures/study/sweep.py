@@ -1,83 +1,308 @@
-"""Figure of a sweep: metrics over one axis, with a line for each value of another axis.
+"""Figure ``sweep``, the main figure of a sweep or a comparison: the values of its table, a panel for each.
 
-The metrics are those of the scenario's ``show``; without it, those of the sweep's table that differ.
+The values are those of the scenario's ``show``, or else all rows of the table. A value that does not vary has no panel.
+They are lines over a key whose values are numbers, and otherwise a bar for each variant.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from math import ceil, isqrt
 from pathlib import Path
-from textwrap import fill, wrap
-from typing import Any
+from textwrap import fill
 
 import numpy as np
+from matplotlib.axis import Axis
+from matplotlib.colors import to_rgba
 from matplotlib.lines import Line2D
-from matplotlib.ticker import FixedLocator, FuncFormatter, NullFormatter, NullLocator
+from matplotlib.patches import Patch
+from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator, NullFormatter, NullLocator
 
-from feitian_sim.experiments.sweep.table_rows import TableRow
+from feitian_sim.experiments.studies.study import Point
+from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import capitalize
+from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.series import Series
-from feitian_sim.report.data.variant_table import Part, VariantRow, VariantValue, read_sweep_rows
-from feitian_sim.report.data.variants import SweepAxis, Variants, parse_axes
-from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
-from feitian_sim.report.figures.drawing.style import SeriesStyle, choose_styles, paper_style
-from feitian_sim.report.figures.drawing.units import scale_of
+from feitian_sim.report.data.variant_table import (
+    VariantRow,
+    VariantValue,
+    list_definitions,
+    read_comparison_rows,
+    read_sweep_rows,
+)
+from feitian_sim.report.data.variants import SweepAxis
+from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.style import (
+    BLACK,
+    COLUMN_IN,
+    MARK_GREY,
+    PAGE_IN,
+    VARIANTS,
+    choose_styles,
+    paper_style,
+)
+from feitian_sim.report.figures.drawing.units import Scale, scale_of
+from feitian_sim.report.figures.study.comparison import Compared
 from feitian_sim.report.figures.study.scaling import SIZE_KEYS, count_servers, read_cluster
 
-#: More panels than these are shown in two columns across the page.
-_ONE_COLUMN = 3
 #: An axis is logarithmic when its largest number is at least this multiple of the smallest.
 _DECADES = 50
-#: The characters that fit along a panel's y axis.
-_LABEL_WIDTH = 20
+_MAX_BARS = 60
+#: On an axis from zero, values that differ by a smaller share of the largest are a flat line.
+_VISIBLE_SHARE = 0.03
+#: Intervals of a few runs can be many times as large as the means. A y axis ends at this multiple of the largest mean.
+_INTERVAL_ROOM = 2.0
+#: The width of a character of a title and of a name, and the height of a line of text, in inches.
+_TITLE_CHARACTER_IN, _NAME_CHARACTER_IN, _TEXT_LINE_IN = 0.07, 0.058, 0.125
+#: The smallest width of a panel with its labels, and the height of the ticks and the label of an x axis.
+_MIN_PANEL_IN, _X_AXIS_IN = 1.6, 0.45
+#: The share of the figure's width at which the names beside bars are wrapped.
+_NAMES_SHARE = 0.3
+#: Up to this number of panels stand below each other in a figure of one column's width.
+_MAX_STACKED = 3
+_TICK_STEPS = (1, 2, 5, 10)
+#: Keeps an interval visible on a dark bar.
+_BAR_ALPHA = 0.65
 
 
-def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
-    """The figure of a sweep's folder, or the reason why there is none."""
-    summary = read_document(variants.folder / "summary.json")
-    points: Sequence[Mapping[str, Any]] = summary["points"]
-    if any(len(point["axes"]) < len(summary["axes"]) for point in points):
-        return Omitted("the points do not all set the same keys")
-    axes = parse_axes([point["axes"] for point in points])
-    varied = list(axes.values())
-    if varied and all(axis.numbers and len(axis.values) == len(points) for axis in varied):
-        # Numbers that all change from each point to the next are linked: the points are one line over the first.
-        varied = varied[:1]
-    if len(varied) > 2:
-        return Omitted(
-            f"a figure shows one or two axes, and {len(varied)} vary ({', '.join(axes)}): "
-            "give all but two of them one value with --set"
-        )
-    measured = {row.definition.name: row for row in _select_rows(summary)}
-    settings = [variant["axes"] for variant in summary["variants"]]
-    if not measured or not varied:
-        return Omitted("no metric was measured at two points, or none differs")
-    measured = {name: measured[name] for name in layout.select(list(measured))}
-    # A numeric axis is the x axis; of two, the one with more values, which gives fewer lines.
-    across = max(varied, key=lambda axis: (bool(axis.numbers), len(axis.values)))
-    other = next((axis for axis in varied if axis is not across), None)
-    servers_per_unit = _count_servers_per_unit(variants.folder, across.key, list(summary["axes"]))
-    # Names below the axis, or a second axis above it, need room.
-    height_in = 1.5 if across.numbers and servers_per_unit <= 1 else 1.75
-    builder = layout.create_builder(len(measured), height_in, 1 if len(measured) <= _ONE_COLUMN else 2)
-    builder.legend_title = other.name if other else ""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Values:
+    """The content of one panel."""
+
+    name: str
+    label: str
+    scale: Scale
+    by_point: Mapping[Point, VariantValue]
+
+    @property
+    def label_with_unit(self) -> str:
+        """The label, and the unit unless the label has it."""
+        unit = self.scale.unit
+        return self.label if not unit or "req/s" in self.label else f"{self.label}\N{NO-BREAK SPACE}({unit})"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Grid:
+    """The arrangement of the panels, and their titles by name. A single panel has its label on its axis instead."""
+
+    width_in: float
+    columns: int
+    titles: Mapping[str, str]
+
+    def create_builder(self, layout: Layout, height_in: float) -> FigureBuilder:
+        """Return a builder whose panels have that height without their titles."""
+        titles = list(self.titles.values())
+        rows = [titles[start : start + self.columns] for start in range(0, len(titles), self.columns)]
+        heights_in = [height_in + _TEXT_LINE_IN * max(len(title.splitlines()) for title in row) for row in rows]
+        # Rows of equal ratios have axes of equal heights.
+        builder = FigureBuilder([float(np.mean(heights_in))] * len(rows), self.width_in, self.columns, layout.axes)
+        builder.figure.set_layout_engine("constrained", h_pad=0.06, w_pad=0.05)
+        return builder
+
+
+def draw(study: Compared, layout: Layout) -> Drawing | Omitted:
+    """Draw the values that differ between the variants of a sweep or a comparison."""
+    points = [point for point in study.points if study.chosen_condition in (None, point.condition)]
+    rows, is_chosen = _read_rows(study, points)
+    panels = _collect_values(study, points, rows, min_share=0.0 if is_chosen else _VISIBLE_SHARE)
+    if not panels:
+        return Omitted("no value of show, or of the table, differs between the variants")
+    chosen = [panels[name] for name in layout.select(list(panels))]
+    axes = _choose_axes(study)
+    if not axes and len(points) > _MAX_BARS:
+        return Omitted(f"{len(points)} variants are too many bars: vary one key with numbers, and at most one other")
     with paper_style():
-        panels = [_panel(builder, row, settings, (across, other)) for row in measured.values()]
-        columns = -(-len(panels) // len(builder.heights_in))
+        builder = _draw_lines(study, layout, chosen, *axes) if axes else _draw_bars(study, layout, chosen, points)
         while builder.has_room:
             builder.leave_empty()
-        for panel in panels if layout.axes else panels[-columns:]:
-            panel.axes.set_xlabel(f"{across.name} ({across.scale.unit})" if across.scale.unit else across.name)
+        if any(value.interval for values in chosen for value in values.by_point.values()):
+            marker = "|" if axes else "_"
+            builder.mark("95 % interval", Line2D([], [], color=MARK_GREY, linestyle="none", marker=marker, markersize=8))
+    keys = " and ".join(axis.name for axis in axes) or study.format_keys() or "variant"
+    caption = f"The values of the table that differ by at least {100 * _VISIBLE_SHARE:g} %."
+    if is_chosen:
+        caption = "The values that the scenario's show names, if they differ."
+    return builder.finish("sweep", f"Results by {keys}", caption + study.describe_runs())
+
+
+def _read_rows(study: Compared, points: Sequence[Point]) -> tuple[list[VariantRow], bool]:
+    """Return the rows of ``show``, or else of the whole table, for ``points``; and whether there is a ``show``."""
+    if study.is_comparison:
+        document = study.document
+        verdicts = [verdict for entry in document["expectations"] for verdict in entry["variants"].values() if verdict]
+        expected = [verdict["metric"] for verdict in verdicts]
+        rows = read_comparison_rows(document, list_definitions(document, expected), [point.label for point in points])
+        return rows, bool(document["show"])
+    summary = read_document(study.folder / "summary.json")
+    expected = [verdict["metric"] for point in summary["points"] for verdict in point["expectations"]]
+    return read_sweep_rows(summary, list_definitions(summary, expected)), bool(summary["show"])
+
+
+def _collect_values(
+    study: Compared, points: Sequence[Point], rows: Sequence[VariantRow], *, min_share: float
+) -> dict[str, _Values]:
+    """Return the values that vary, by name. Those of one quantity have one unit."""
+    varying = []
+    largest: dict[str, float] = {}
+    for row in rows:
+        by_point = {point: value for point, value in zip(points, row.values, strict=True) if value}
+        if _varies(study, by_point, row.unit, min_share):
+            varying.append((row, by_point))
+            quantity = _name_quantity(row)
+            largest[quantity] = max(largest.get(quantity, 0.0), *(abs(value.mean) for value in by_point.values()))
+    return {
+        row.definition.name: _Values(
+            name=row.definition.name,
+            label=_format_label(row),
+            scale=scale_of(row.unit, largest[_name_quantity(row)]),
+            by_point=by_point,
+        )
+        for row, by_point in varying
+    }
+
+
+def _varies(study: Compared, by_point: Mapping[Point, VariantValue], unit: str, min_share: float) -> bool:
+    """Whether the table shows different numbers under the same condition, which differ by at least ``min_share``."""
+    means: dict[str, list[float]] = {}
+    for point, value in by_point.items():
+        means.setdefault(point.condition if study.conditions else "", []).append(float(value.mean))
+    return any(
+        len(set(format_row(own, unit))) > 1 and np.ptp(own) >= min_share * np.abs(own).max() for own in means.values()
+    )
+
+
+def _name_quantity(row: VariantRow) -> str:
+    """Return ``latency_s`` for any statistic of a latency, and so on for other distributions; otherwise the unit."""
+    distribution = re.search(r"([a-z]+_s)\.(mean|min|max|p[\d.]+)$", row.definition.name)
+    return distribution[1] if distribution and row.unit == "s" else row.unit
+
+
+def _format_label(row: VariantRow) -> str:
+    """Return the label of the table, after the name of its system or workload."""
+    definition = row.definition
+    if not definition.group:
+        return capitalize(row.title)
+    if definition.group == TIMELINE_TITLE:
+        return definition.label
+    return f"{definition.group.partition(' (')[0]}: {definition.label}"
+
+
+def _choose_axes(study: Compared) -> tuple[SweepAxis, ...]:
+    """Return the key along the x axis, and any key that has a line for each value; nothing if bars are needed."""
+    axes = list(study.axes.values())
+    is_complete = all(axis.key in dict(point.values) for point in study.points for axis in axes)
+    if study.conditions or not is_complete or not any(axis.numbers for axis in axes):
+        return ()
+    if all(axis.numbers and len(axis.values) == len(study.points) for axis in axes):
+        # Numbers that all change from each point to the next are linked: the points are one line over the first.
+        return (axes[0],)
+    # Of two keys with numbers, the one with more values gives fewer lines.
+    across, *others = sorted(axes, key=lambda axis: (not axis.numbers, -len(axis.values)))
+    is_legible = len(others) <= 1 and all(axis.numbers or len(axis.values) <= 2 * len(VARIANTS) for axis in others)
+    return (across, *others) if is_legible else ()
+
+
+def _arrange(layout: Layout, panels: Sequence[_Values], names_in: float = 0.0) -> _Grid:
+    """Return as many columns as fit beside names of that width, with rows that are about equally full."""
+    width_in = layout.width_in or PAGE_IN
+    # The grid is about square, so that a few panels are large.
+    fitting = max(1, min(int((width_in - names_in) / _MIN_PANEL_IN), max(3, isqrt(len(panels) + 3))))
+    if width_in <= COLUMN_IN and len(panels) <= _MAX_STACKED:
+        fitting = 1
+    columns = ceil(len(panels) / ceil(len(panels) / fitting))
+    # The ticks of a y axis, or the space between panels of bars, stand left of a title.
+    title_in = (width_in - names_in) / columns - (0.12 if names_in else 0.35)
+    characters = max(10, int(title_in / _TITLE_CHARACTER_IN))
+    titles = {
+        values.name: _wrap_title(values.label_with_unit, characters) if len(panels) > 1 else "" for values in panels
+    }
+    return _Grid(width_in=width_in, columns=columns, titles=titles)
+
+
+def _wrap_title(title: str, characters: int) -> str:
+    """Wrap a title, after the name of its system or workload if that takes no more lines."""
+    subject, separator, label = title.partition(": ")
+    wrapped = fill(title, characters)
+    divided = f"{fill(subject, characters)}:\n{fill(label, characters)}" if separator else wrapped
+    return divided if divided.count("\n") == wrapped.count("\n") else wrapped
+
+
+def _add_panel(builder: FigureBuilder, grid: _Grid, values: _Values, x_scale: Scale) -> tuple[Panel, str]:
+    """Return the next panel, and the label of its axis of values."""
+    panel = builder.panel(values.name, x_scale, values.scale, "")
+    title = grid.titles[values.name]
+    panel.axes.set_title(title, pad=4)
+    return panel, "" if title else values.label_with_unit
+
+
+def _format_ticks(axis: Axis) -> None:
+    """Write 1,500 on the ticks, or 15k on an axis that reaches ten thousand."""
+    is_large = np.abs(axis.get_view_interval()).max() >= 1e4
+    axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value) if is_large else f"{value:,g}"))
+
+
+def _create_series(places: Sequence[float], values: Sequence[VariantValue]) -> Series:
+    x = np.array(places, dtype=np.float64)
+    y = np.array([value.mean for value in values], dtype=np.float64)
+    if all(value.interval is None for value in values):
+        return Series(x, y)
+    low, high = np.array([value.interval or (value.mean, value.mean) for value in values], dtype=np.float64).T
+    return Series(x, y, low, high)
+
+
+def _find_limits(values: _Values) -> tuple[float, float]:
+    """Return the range of the means and their intervals in the unit of the axis. It includes zero."""
+    means = [float(value.mean) for value in values.by_point.values()]
+    ends = [end for value in values.by_point.values() for end in value.interval or ()]
+    low = 0.0 if min(means) >= 0 else min(*means, *ends)
+    return low / values.scale.factor, max(0.0, *means, *ends) / values.scale.factor
+
+
+# Lines over a key
+
+
+def _draw_lines(
+    study: Compared, layout: Layout, panels: Sequence[_Values], across: SweepAxis, other: SweepAxis | None = None
+) -> FigureBuilder:
+    grid = _arrange(layout, panels)
+    servers_per_unit = _count_servers_per_unit(study.folder, across.key, list(dict(study.points[0].values)))
+    plot_in = float(np.clip(0.5 * grid.width_in / grid.columns, 1.0, 2.4 if len(panels) == 1 else 1.8))
+    builder = grid.create_builder(layout, plot_in + _X_AXIS_IN * (1 + (servers_per_unit > 1)))
+    builder.legend_title = other.name if other else ""
+    line_values = other.values if other else ("",)
+    styles = choose_styles([{other.key: value} if other else {} for value in line_values])
+    for values in panels:
+        panel, label = _add_panel(builder, grid, values, across.scale)
+        for line_value, style in zip(line_values, styles, strict=True):
+            by_place = {
+                across.numbers[dict(point.values)[across.key]]: value
+                for point, value in values.by_point.items()
+                if other is None or dict(point.values)[other.key] == line_value
+            }
+            if not by_place:
+                continue
+            places = sorted(by_place)
+            name = other.format(line_value) if other else values.name
+            series = _create_series(places, [by_place[place] for place in places])
+            line = panel.line(name, series, style, spread="whiskers")
+            if other:
+                builder.mark(name, line)
+            panel.mark_bounds(line, np.array([isinstance(by_place[place].mean, AtLeast) for place in places]))
+        # All panels share one legend.
+        panel.entries.clear()
+        _set_x_axis(panel, across)
+        _set_y_axis(panel, values)
+        panel.axes.set_ylabel(fill(label, int(plot_in / _NAME_CHARACTER_IN)))
+        for marks in panel.axes.lines:
+            # A point on an axis is drawn whole.
+            marks.set(clip_on=False, in_layout=False)
         if servers_per_unit > 1:
-            for panel in panels if layout.axes else panels[:columns]:
-                _add_server_axis(panel, servers_per_unit)
-    named = "; ".join(f"{row.title}: {name}" for name, row in measured.items())
-    several = ", with the 95 % interval of the mean over runs" if summary["runs"] > 1 else ""
-    caption = f"{named}, at each value of {' and '.join(axes)}{several} (feitian explain METRIC defines each)."
-    if any(_is_bound(value) for row in measured.values() for value in row.values if value):
-        caption += " Hollow marks are lower bounds: something had not ended when the run did."
-    return builder.finish("sweep", f"Metrics over {' and '.join(axis.name for axis in varied)}", caption)
+            _add_server_axis(panel, servers_per_unit)
+    return builder
 
 
 def _count_servers_per_unit(folder: Path, key: str, swept_keys: Sequence[str]) -> int:
@@ -100,107 +325,113 @@ def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
     top.set_xlabel("servers")
 
 
-def _select_rows(summary: Part) -> list[VariantRow]:
-    """Return the values of ``show``, or else those of the expectations and of the table that differ."""
-    expected = [verdict["metric"] for point in summary["points"] for verdict in point["expectations"]]
-    names = dict.fromkeys(summary["show"] or (*expected, *(row["name"] for row in summary["rows"])))
-    rows = read_sweep_rows(summary, [TableRow(group="", name=name, label=name) for name in names])
-    return [row for row in rows if sum(map(bool, row.values)) > 1 and (summary["show"] or row.differs)]
-
-
-def _is_bound(value: VariantValue) -> bool:
-    return isinstance(value.mean, AtLeast)
-
-
-def _panel(
-    builder: FigureBuilder,
-    measured: VariantRow,
-    settings: Sequence[Mapping[str, str]],
-    axes: tuple[SweepAxis, SweepAxis | None],
-) -> Panel:
-    across, other = axes
-    metric = measured.definition.name
-    rows = [(at, value) for at, value in zip(settings, measured.values, strict=True) if value]
-    values = [float(row.mean) for _, row in rows]
-    label = "\n".join(wrap(measured.title, _LABEL_WIDTH))
-    panel = builder.panel(metric, across.scale, scale_of(measured.unit, max(map(abs, values))), label)
-    panel.min_named = 1000
-    others = other.values if other else ("",)
-    places = across.numbers or {value: place for place, value in enumerate(across.values)}
-    styles = choose_styles([{other.key: value} if other else {} for value in others])
-    own_styles = choose_styles([{across.key: value} for value in across.values])
-    for number, value in enumerate(others):
-        line = [(places[at[across.key]], row) for at, row in rows if other is None or at[other.key] == value]
-        if not line:
-            continue
-        line.sort(key=lambda point: point[0])
-        name, series, series_style = other.format(value) if other else metric, _series(line), styles[number]
-        if across.numbers:
-            drawn = panel.line(name, series, series_style)
-            panel.mark_bounds(drawn, np.array([_is_bound(row) for _, row in line]))
-        else:
-            shift = 0.4 * (number - (len(others) - 1) / 2) / len(others)
-            for place, row in line:
-                point = _series([(place, row)])
-                drawn = _draw_points(panel, point, shift, series_style if other else own_styles[int(place)])
-                builder.note(panel, across.values[int(place)] + (f", {name}" if other else ""), point)
-                panel.mark_bounds(drawn, np.array([_is_bound(row)]))
-        if other is not None:
-            builder.mark(name, drawn)
-    if across.numbers:
-        _x_axis(panel, sorted(across.numbers.values()))
+def _set_x_axis(panel: Panel, across: SweepAxis) -> None:
+    """Set the x axis, from zero or logarithmic, with ticks at the points unless these are close together."""
+    numbers = np.array(sorted(across.numbers.values())) / across.scale.factor
+    axis = panel.axes.xaxis
+    if _spans_decades(numbers.tolist()):
+        panel.set_logarithmic("x", numbers[0] / 1.3, numbers[-1] * 1.3)
+        ticks = numbers
+        places = np.log(ticks)
     else:
-        labels = [fill(across.format(value), max(6, 48 // len(places))) for value in places]
-        panel.axes.set(xticks=range(len(places)), xticklabels=labels, xlim=(-0.5, len(places) - 0.5))
-    _y_axis(panel, values)
-    return panel
+        panel.axes.set_xlim(min(0.0, numbers[0]), numbers[-1] + 0.05 * abs(numbers[-1]))
+        axis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not across.scale.unit))
+        ticks = places = np.union1d(numbers, [0.0])
+    if np.diff(places).min() >= 0.18 * np.ptp(places):
+        axis.set_major_locator(FixedLocator(ticks.tolist()))
+        axis.set_minor_locator(NullLocator())
+    _format_ticks(axis)
+    panel.axes.set_xlabel(f"{across.name} ({across.scale.unit})" if across.scale.unit else across.name)
 
 
-def _draw_points(panel: Panel, series: Series, shift: float, series_style: SeriesStyle) -> Line2D:
-    """Draw separate points with whiskers, for an axis whose values have no order."""
-    x, factor = series.x + shift, panel.y_scale.factor
-    if series.low is not None and series.high is not None:
-        panel.axes.vlines(x, series.low / factor, series.high / factor, color=series_style.colour, linewidth=0.8)
-    (points,) = panel.axes.plot(x, series.y / factor, color=series_style.colour, marker=series_style.marker, ls="none")
-    return points
-
-
-def _series(line: Sequence[tuple[float, VariantValue]]) -> Series:
-    x, y = (np.array(column, dtype=np.float64) for column in zip(*((x, row.mean) for x, row in line), strict=True))
-    if all(row.interval is None for _, row in line):
-        return Series(x, y)
-    bounds = [row.interval or (row.mean, row.mean) for _, row in line]
-    low, high = (np.array(column, dtype=np.float64) for column in zip(*bounds, strict=True))
-    return Series(x, y, low, high)
-
-
-def _x_axis(panel: Panel, numbers: Sequence[float]) -> None:
-    """Set the x axis, the same in every panel, with ticks at the points unless these are close together."""
-    shown = np.array(numbers) / panel.x_scale.factor
-    logarithmic = _spans_decades(numbers)
-    if logarithmic:
-        panel.axes.set_xscale("log")
-    at = np.log(shown) if logarithmic else shown
-    room = 0.04 * (at[-1] - at[0])
-    ends = np.array([at[0] - room, at[-1] + room])
-    panel.axes.set_xlim(*(np.exp(ends) if logarithmic else ends))
-    if np.diff(at).min() >= 0.1 * (at[-1] - at[0]):
-        panel.axes.xaxis.set_major_locator(FixedLocator(shown.tolist()))
-        panel.axes.xaxis.set_minor_locator(NullLocator())
-    panel.axes.xaxis.set_major_formatter(PLAIN)
-    panel.axes.xaxis.set_minor_formatter(NullFormatter())
-
-
-def _y_axis(panel: Panel, values: Sequence[float]) -> None:
-    """Set the y axis, from zero or logarithmic, so that the lowest and the highest point are fully visible."""
-    if _spans_decades(values):
-        panel.axes.set_yscale("log")
-        panel.axes.yaxis.set_minor_formatter(NullFormatter())
-    elif min(values) >= 0:
-        top = max(panel.axes.dataLim.y1, max(values) / panel.y_scale.factor) or 1.0
-        panel.axes.set_ylim(-0.04 * top, 1.08 * top)
-    panel.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+def _set_y_axis(panel: Panel, values: _Values) -> None:
+    """Set the y axis, from zero or logarithmic."""
+    means = [float(value.mean) / values.scale.factor for value in values.by_point.values()]
+    low, high = _find_limits(values)
+    high = min(high, _INTERVAL_ROOM * max(map(abs, means)))
+    if _spans_decades(means):
+        panel.set_logarithmic("y", min(means) / 1.5, high * 1.5)
+    else:
+        panel.axes.set_ylim(1.1 * low, 1.1 * high)
+    _format_ticks(panel.axes.yaxis)
+    panel.axes.yaxis.set_minor_formatter(NullFormatter())
 
 
 def _spans_decades(numbers: Sequence[float]) -> bool:
     return min(numbers) > 0 and max(numbers) >= _DECADES * min(numbers)
+
+
+# A bar for each variant
+
+
+def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], points: Sequence[Point]) -> FigureBuilder:
+    """Draw bars beside the names of their variants. Under conditions, these are named, and a legend has the variants."""
+    groups: dict[str, list[Point]] = {}
+    for point in points:
+        name = capitalize(point.condition) if study.conditions else study.format_values(point)
+        groups.setdefault(name, []).append(point)
+    characters = int(_NAMES_SHARE * (layout.width_in or PAGE_IN) / _NAME_CHARACTER_IN)
+    names = [fill(name, characters) for name in groups]
+    longest = max(len(line) for name in names for line in name.splitlines())
+    grid = _arrange(layout, panels, names_in=_NAME_CHARACTER_IN * longest + 0.1)
+    # Places are in lines of text, from 0 at the top downwards.
+    places: dict[Point, float] = {}
+    middles = []
+    bottom = 0.0
+    for name, members in zip(names, groups.values(), strict=True):
+        height = max(len(members), len(name.splitlines())) + 0.5
+        middles.append(bottom - height / 2)
+        places |= {point: middles[-1] + (len(members) - 1) / 2 - index for index, point in enumerate(members)}
+        bottom -= height
+    # The fewer rows of panels there are, the thicker are the bars.
+    line_in = _TEXT_LINE_IN * (1 + 1 / ceil(len(panels) / grid.columns))
+    builder = grid.create_builder(layout, _X_AXIS_IN + 0.1 * (len(panels) == 1) - bottom * line_in)
+    colours = {point: study.get_style(point).colour for point in points}
+    if study.conditions:
+        builder.legend_title = study.format_keys()
+        for point in points:
+            bar = Patch(facecolor=to_rgba(colours[point], _BAR_ALPHA), edgecolor=colours[point], linewidth=0.7)
+            builder.mark(study.format_values(point), bar)
+    for index, values in enumerate(panels):
+        panel, label = _add_panel(builder, grid, values, Scale(1.0, ""))
+        for number, (point, place) in enumerate(places.items()):
+            _draw_bar(panel, values.by_point.get(point), place, colours[point])
+            if point in values.by_point:
+                builder.note(panel, point.label, _create_series([number], [values.by_point[point]]))
+        low, high = _find_limits(values)
+        # The room on the right is for the number beside the longest bar.
+        right = high + (high - low) * (0.12 + 0.07 * grid.columns)
+        if values.scale.unit == "%" and max(value.mean for value in values.by_point.values()) <= 1:
+            right = min(right, 100)
+        has_names = bool(layout.axes) or index % grid.columns == 0
+        panel.axes.set_yticks(middles, names if has_names else [""] * len(names))
+        panel.axes.set(xlim=(low, right), ylim=(bottom, 0), xlabel=label, ylabel="")
+        panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not values.scale.unit))
+        _format_ticks(panel.axes.xaxis)
+        panel.axes.tick_params(axis="y", length=0)
+        panel.axes.grid(visible=False)
+    return builder
+
+
+def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: str) -> None:
+    """Draw a bar with its interval and its number. The bar of a lower bound is hollow."""
+    text = "no value"
+    end = 0.0
+    if value is not None:
+        factor = panel.y_scale.factor
+        mean = float(value.mean) / factor
+        is_bound = isinstance(value.mean, AtLeast)
+        face = "white" if is_bound else to_rgba(colour, _BAR_ALPHA)
+        panel.axes.barh(place, mean, 0.75, facecolor=face, edgecolor=colour, linewidth=0.7)
+        if is_bound:
+            panel.builder.mark("hollow: lower bound", Patch(facecolor="white", edgecolor=MARK_GREY, linewidth=0.7))
+        low, high = np.array(value.interval or (value.mean, value.mean)) / factor
+        if high > low:
+            panel.axes.hlines(place, low, high, color=BLACK, linewidth=0.8)
+        number = float(f"{mean:.3g}") if abs(mean) < 100 else round(mean)
+        text = f"{number:,g}" if abs(number) < 1e6 else short_count(float(f"{mean:.3g}"))
+        text = f"> {text}" if is_bound else text
+        end = max(0.0, mean, high)
+    if panel.y_scale.unit == "%" and value is not None and value.mean <= 1:
+        end = min(end, 100)
+    panel.axes.annotate(text, (end, place), xytext=(3, 0), textcoords="offset points", va="center_baseline", fontsize=7)

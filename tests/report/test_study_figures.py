@@ -1,0 +1,152 @@
+"""The main figure and the recovery figure of sweeps and comparisons, checked against their tables."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from matplotlib.text import Text
+
+import feitian_sim
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.report.build import build_report
+from feitian_sim.report.figures.drawing.builder import Drawing
+from feitian_sim.report.figures.drawing.time_plot import SpanKind
+
+RESPONSE = "workloads.request_response_s"
+LONG_NAME = "two cores on each machine, as proposed for the next generation"
+QUEUE = {
+    "name": "queue",
+    "duration": "10s",
+    "cluster": {"racks": 1, "machines_per_rack": 2, "machine": {"cores": 1}},
+    "load": [
+        {
+            "kind": "requests",
+            "name": "users",
+            "arrival": {"kind": "poisson", "rate": "8/s"},
+            "service": {"kind": "exponential", "mean": "100ms"},
+        }
+    ],
+}
+CORES = {"one core": {}, LONG_NAME: {"cluster.machine.cores": 2}}
+MEAN = "load[0].service.mean"
+
+
+def crash(at: str) -> dict[str, Any]:
+    return {"faults": [{"kind": "machine-crash", "at": at, "duration": "2s", "target": {"machine": "r0/m1"}}]}
+
+
+def sweep(scenario: dict[str, Any], output: Path) -> Any:
+    return feitian_sim.load(feitian_sim.sweep(scenario, output=output).attrs["directory"])
+
+
+def list_texts(drawing: Drawing) -> list[str]:
+    return [" ".join(text.get_text().split()) for text in drawing.findobj(Text)]
+
+
+def list_cut_texts(drawing: Drawing) -> list[str]:
+    """Return the titles and names that leave the figure, and the titles that touch another."""
+    titles = [text for axes in drawing.axes for text in (*axes.texts, axes._left_title) if text.get_text()]
+    names = [label for axes in drawing.axes[:1] if axes.patches for label in axes.get_yticklabels()]
+    boxes = {text: text.get_window_extent() for text in (*titles, *names)}
+    return [
+        text.get_text()
+        for text, box in boxes.items()
+        if box.x0 < 0 or box.x1 > drawing.bbox.x1 or box.count_overlaps(list(boxes.values())) > 1
+    ]
+
+
+@pytest.mark.slow
+def test_only_values_that_vary_have_a_panel_and_latencies_share_a_unit(tmp_path: Path):
+    """Arrivals do not depend on the service time, and no request fails."""
+    results = sweep(QUEUE | {"sweep": {MEAN: ["100us", "200us", "4ms"]}}, tmp_path)
+    drawing = results.plot()
+    panels = {row[0] for row in drawing.rows if row[0].startswith("load.")}
+    assert panels == {f"load.users.latency_s.{name}" for name in ("p50", "p99", "max")}
+    assert "Workload users: p50 latency (ms)" in list_texts(drawing)
+    assert {axes.get_xlim()[0] for axes in drawing.axes if axes.lines} == {0}
+    assert {axes.get_ylim()[0] for axes in drawing.axes if axes.get_yscale() == "linear"} == {0}
+
+
+def test_show_chooses_the_panels_that_vary(tmp_path: Path):
+    scenario = QUEUE | {"show": ["faults.injected_count", f"{RESPONSE}.p99"], "variants": CORES}
+    drawing = sweep(scenario, tmp_path).plot("sweep")
+    assert [row[:2] for row in drawing.rows] == [(f"{RESPONSE}.p99", name) for name in CORES]
+    assert LONG_NAME in list_texts(drawing)
+
+
+@pytest.mark.slow
+def test_a_comparison_has_bars_with_its_values_under_each_condition(tmp_path: Path):
+    scenario = QUEUE | {"variants": CORES, "conditions": {"early": crash("2s"), "late": crash("6s")}}
+    results = feitian_sim.compare(scenario, runs=1, output=tmp_path)
+    name = "load.users.latency_s.p50"
+    drawing = results.plot("sweep", panels=name)
+    expected = dict(results.values(name))
+    assert {row[1]: row[4] for row in drawing.rows} == expected
+    widths_s = sorted(bar.get_width() for bar in drawing.axes[0].patches)
+    assert widths_s == pytest.approx(sorted(expected.values()))
+    assert {"Early", "Late", *CORES} <= set(list_texts(drawing))
+
+
+def test_faults_are_marked_with_the_variants_that_have_them(tmp_path: Path):
+    results = sweep(QUEUE | {"variants": {"early": crash("2s"), "late": crash("6s"), "never": {}}}, tmp_path)
+    record = results.plot("recovery").time_plot
+    spans = [span for span in record.spans if span.kind is SpanKind.SHADED]
+    assert [(span.start_s, span.end_s, span.label.rpartition(" ")[2]) for span in spans] == [
+        (2, 4, "(early)"),
+        (6, 8, "(late)"),
+    ]
+    assert [[line.label for line in panel.lines] for panel in record.panels] == [["early", "late", "never"]]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["sweep", "compare"])
+def test_a_study_leads_with_its_values_and_its_figures_fit(tmp_path: Path, command: str):
+    scenario = QUEUE | crash("4s") | {"variants": CORES, "sweep": {MEAN: ["50ms", "2s"]} if command == "sweep" else {}}
+    results = sweep(scenario, tmp_path) if command == "sweep" else feitian_sim.compare(scenario, runs=2, output=tmp_path)
+    main, *others = build_report(results.directory).draw(None).drawings
+    assert [drawing.name for drawing in (main, *others[:2])] == ["sweep", "recovery", "throughput"]
+    assert main.get_figwidth() == max(drawing.get_figwidth() for drawing in (main, *others))
+    assert [drawing.name for drawing in (main, *others) if len(drawing.caption.split()) >= 25] == []
+    assert ("hollow: lower bound" if command == "sweep" else "95 % interval") in list_texts(main)
+    assert list_cut_texts(main) + list_cut_texts(results.plot("sweep", 3.3)) == []
+
+
+@pytest.mark.slow
+def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(tmp_path: Path):
+    """A killed process is restarted at once. A machine without power is noticed only when its lease ends."""
+    fault = {"at": "10s", "target": {"role": "oss.server", "mode": "one"}}
+    scenario = {
+        "name": "objects",
+        "duration": "30s",
+        "cluster": {"racks": 4, "machines_per_rack": 3, "machine": {"disks": 2, "disk": "ssd-1tb"}},
+        "pangu": {},
+        "fuxi": {},
+        "ots": {},
+        "oss": {"servers": 4},
+        "load": [{"kind": "objects", "name": "warp", "clients": 8, "think": "500ms", "size": "1MiB"}],
+        "variants": {
+            "power off": {"faults": [fault | {"kind": "machine-crash"}]},
+            "stopped": {"faults": [fault | {"kind": "process-kill"}]},
+        },
+    }
+    results = sweep(scenario, tmp_path)
+    record = results.plot("recovery").time_plot
+    (outage,) = (span for span in record.spans if "partitions unavailable" in span.label)
+    (measured,) = (
+        row["value"]
+        for row in results.document["points"][0]["measurements"]
+        if row["name"] == "outage.ots_partitions_unavailable_s"
+    )
+    assert (outage.kind, "power off" in outage.label) == (SpanKind.STRIP, True)
+    assert outage.end_s - outage.start_s == pytest.approx(measured)
+    (throughput,) = (panel for panel in record.panels if panel.name == "warp")
+    lowest = {line.label: line.series.y[line.series.x >= 10].min() for line in throughput.lines}
+    assert lowest["power off"] == 0 < lowest["stopped"]
+    assert [span.start_s for span in record.spans if span.kind in (SpanKind.LINE, SpanKind.SHADED)].count(10) == 2
+
+
+def test_a_study_without_faults_has_no_recovery(tmp_path: Path):
+    with pytest.raises(ScenarioError, match="no fault"):
+        sweep(QUEUE | {"variants": CORES}, tmp_path).plot("recovery")
