@@ -20,6 +20,7 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
 from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator, NullFormatter, NullLocator
 
+from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.kernel.measures.metric import AtLeast
@@ -64,6 +65,8 @@ _MIN_PANEL_IN, _X_AXIS_IN = 1.6, 0.45
 _NAMES_SHARE = 0.3
 #: Up to this number of panels stand below each other in a figure of one column's width.
 _MAX_STACKED = 3
+#: The room for the number at a tick of an x axis, in inches.
+_TICK_IN = 0.35
 _TICK_STEPS = (1, 2, 5, 10)
 #: Keeps an interval visible on a dark bar.
 _BAR_ALPHA = 0.65
@@ -186,7 +189,7 @@ def _format_label(row: VariantRow) -> str:
     definition = row.definition
     if not definition.group:
         return capitalize(row.title)
-    if definition.group == TIMELINE_TITLE:
+    if definition.group in (TIMELINE_TITLE, REQUESTED_TITLE):
         return definition.label
     return f"{definition.group.partition(' (')[0]}: {definition.label}"
 
@@ -294,9 +297,9 @@ def _draw_lines(
             panel.mark_bounds(line, np.array([isinstance(by_place[place].mean, AtLeast) for place in places]))
         # All panels share one legend.
         panel.entries.clear()
-        _set_x_axis(panel, across)
+        _set_x_axis(panel, across, grid.width_in / grid.columns)
         _set_y_axis(panel, values)
-        panel.axes.set_ylabel(fill(label, int(plot_in / _NAME_CHARACTER_IN)))
+        panel.axes.set_ylabel(fill(label, int(plot_in / _TITLE_CHARACTER_IN)))
         for marks in panel.axes.lines:
             # A point on an axis is drawn whole.
             marks.set(clip_on=False, in_layout=False)
@@ -325,7 +328,7 @@ def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
     top.set_xlabel("servers")
 
 
-def _set_x_axis(panel: Panel, across: SweepAxis) -> None:
+def _set_x_axis(panel: Panel, across: SweepAxis, width_in: float) -> None:
     """Set the x axis, from zero or logarithmic, with ticks at the points unless these are close together."""
     numbers = np.array(sorted(across.numbers.values())) / across.scale.factor
     axis = panel.axes.xaxis
@@ -337,7 +340,7 @@ def _set_x_axis(panel: Panel, across: SweepAxis) -> None:
         panel.axes.set_xlim(min(0.0, numbers[0]), numbers[-1] + 0.05 * abs(numbers[-1]))
         axis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not across.scale.unit))
         ticks = places = np.union1d(numbers, [0.0])
-    if np.diff(places).min() >= 0.18 * np.ptp(places):
+    if width_in * np.diff(places).min() >= _TICK_IN * np.ptp(places):
         axis.set_major_locator(FixedLocator(ticks.tolist()))
         axis.set_minor_locator(NullLocator())
     _format_ticks(axis)
@@ -373,7 +376,10 @@ def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], point
     characters = int(_NAMES_SHARE * (layout.width_in or PAGE_IN) / _NAME_CHARACTER_IN)
     names = [fill(name, characters) for name in groups]
     longest = max(len(line) for name in names for line in name.splitlines())
-    grid = _arrange(layout, panels, names_in=_NAME_CHARACTER_IN * longest + 0.1)
+    # Values such as "2, 40/s" need the names of their keys.
+    keys = study.format_keys() if not study.conditions and any(axis.numbers for axis in study.axes.values()) else ""
+    names_in = _NAME_CHARACTER_IN * longest + 0.1 + _TEXT_LINE_IN * bool(keys)
+    grid = _arrange(layout, panels, names_in)
     # Places are in lines of text, from 0 at the top downwards.
     places: dict[Point, float] = {}
     middles = []
@@ -387,6 +393,9 @@ def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], point
     line_in = _TEXT_LINE_IN * (1 + 1 / ceil(len(panels) / grid.columns))
     builder = grid.create_builder(layout, _X_AXIS_IN + 0.1 * (len(panels) == 1) - bottom * line_in)
     colours = {point: study.get_style(point).colour for point in points}
+    if len(groups) > len(VARIANTS) and not study.conditions:
+        # No other figure has a line for each of so many variants.
+        colours = dict.fromkeys(points, VARIANTS[0].colour)
     if study.conditions:
         builder.legend_title = study.format_keys()
         for point in points:
@@ -405,7 +414,9 @@ def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], point
             right = min(right, 100)
         has_names = bool(layout.axes) or index % grid.columns == 0
         panel.axes.set_yticks(middles, names if has_names else [""] * len(names))
-        panel.axes.set(xlim=(low, right), ylim=(bottom, 0), xlabel=label, ylabel="")
+        panel.axes.set(xlim=(low, right), ylim=(bottom, 0))
+        panel.axes.set_xlabel(fill(label, max(10, int((grid.width_in - names_in) / _TITLE_CHARACTER_IN))))
+        panel.axes.set_ylabel(fill(keys, max(10, int(-bottom * line_in / _NAME_CHARACTER_IN))) if has_names else "")
         panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not values.scale.unit))
         _format_ticks(panel.axes.xaxis)
         panel.axes.tick_params(axis="y", length=0)
