@@ -38,8 +38,8 @@ conditions:
 )
 #: The options with a value of which a command takes only one. Any other must be repeatable.
 SINGLE = {
-    "--baseline", "--budget", "--calls", "--chunk", "--device-class", "--disks", "--double", "--engine", "--example",
-    "--fact", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
+    "--baseline", "--bin", "--budget", "--calls", "--chunk", "--device-class", "--disks", "--double", "--engine",
+    "--example", "--fact", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
     "--of", "--output", "--pool", "--port", "--precision", "--preset", "--profile", "--request", "--run", "--runs",
     "--data", "--scheduler", "--seed", "--seeds", "--target", "--template", "--to", "--width",
 }  # fmt: skip

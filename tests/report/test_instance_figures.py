@@ -57,12 +57,12 @@ def drawn(name: str, data: RunData) -> Drawing:
 def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     """Shares are of all hosts, and the fault is shaded."""
     drawing = drawn("instances", results(tmp_path / "run", 0))
-    assert series(drawing, "hosts", "with instances")[-1] == (1800, 3)
+    assert series(drawing, "hosts", "with VMs")[-1] == (1800, 3)
     assert series(drawing, "share of hosts", "vCPUs sold")[-1][1] == pytest.approx(6 / 5)
-    down = dict(series(drawing, "instances down", "instances down"))
+    down = dict(series(drawing, "VMs down", "VMs down"))
     assert max(count for count in down.values() if count is not None) == 2
     assert down[FAULT_S + 60] == 0
-    assert series(drawing, "marks", "machine-crash")
+    assert any(row[0] == "marks" and row[1].endswith(" crash") for row in drawing.rows)
 
 
 @pytest.mark.slow
@@ -75,7 +75,7 @@ def test_rounds_of_migrations(tmp_path: Path, migrations: int) -> None:
         (pytest.approx(10), 2e7),
         (pytest.approx(10.2), 0),
     ]
-    assert series(drawing, "durations", "instance down")[-1] == (pytest.approx(0.2), 1)
+    assert series(drawing, "durations", "downtime")[-1] == (pytest.approx(0.2), 1)
 
 
 def test_a_run_with_next_to_nothing(tmp_path: Path) -> None:

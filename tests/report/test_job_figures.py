@@ -98,25 +98,25 @@ def test_resources_are_shares_of_what_there_is(drawings: dict[str, Drawing]) -> 
 
 
 def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Drawing], tmp_path: Path) -> None:
-    """Twice what there is fits on the axis; of twenty times as much, the panel says how far it goes."""
+    """Twice what there is fits on the axis; of twenty times as much, the caption says how far it goes."""
     shown = drawings["resources"].axes[0]
     highest = 100 * max(value for _, value in rows(drawings["resources"], "cpu")["requested"])
     assert 150 < highest < shown.get_ylim()[1]
-    assert not shown.texts
+    assert "beyond" not in drawings["resources"].caption
     folder = write_job_results(tmp_path / "jobs", tasks=4)
     path = folder / "runs" / "base" / "run=0000" / "facts" / "fuxi.usage.parquet"
     usage = read_columns(path)
     write_columns(path, usage | {"wanted": usage["capacity"] * 20})
     drawing = FIGURES["resources"](RunData(folder), COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
-    assert "requested: up to 2,000 %" in drawing.axes[0].texts[0].get_text()
+    assert "2,000 %" in drawing.caption
 
 
 def test_faults_are_shaded_in_every_figure_over_time(drawings: dict[str, Drawing]) -> None:
     """The lost machine is marked, also in the part of the run that the Gantt chart shows."""
     for name in ("resources", "job-queue", "job-gantt", "quota", "decisions", "service"):
-        marks = rows(drawings[name], "marks")
-        assert marks["machine-crash"][0][0] == FAULT_S, name
+        (mark,) = [points for label, points in rows(drawings[name], "marks").items() if label.endswith(" crash")]
+        assert mark[0][0] == FAULT_S, name
 
 
 def test_the_partitions_of_a_service_are_what_the_facts_say(drawings: dict[str, Drawing]) -> None:
@@ -228,7 +228,8 @@ def test_jobs_that_hardly_wait_have_an_axis_that_can_be_read(tmp_path: Path) -> 
     drawing = FIGURES["completion"](RunData(tmp_path), COLUMN_IN, True)
     assert isinstance(drawing, Drawing)
     low, high = drawing.axes[1].get_xlim()
-    assert high - low == pytest.approx(0.1, rel=0.01)
+    assert low == 0
+    assert 1 < high < 1.1
 
 
 def test_completion_and_decisions_show_the_facts(drawings: dict[str, Drawing]) -> None:

@@ -133,12 +133,12 @@ def test_every_alarm_and_every_fault_has_its_bar(evidence: RunData) -> None:
     assert true / len(bars) == pytest.approx(values["shennong.precision_ratio"])
     faults = rows(drawing, "faults")
     assert len(faults) == sum(count for _, _, count, _, _ in KINDS)
-    noticed = sum(row["series"] == "noticed fault" for row in faults)
+    noticed = sum(row["series"] == "detected fault" for row in faults)
     assert noticed / len(faults) == pytest.approx(values["shennong.recall_ratio"])
 
 
 def test_detection_has_a_row_for_each_kind_of_fault(evidence: RunData) -> None:
-    shown = {row["series"]: float(row["x"]) for row in rows(drawn(evidence, "detection", PAGE_IN), "faults noticed")}
+    shown = {row["series"]: float(row["x"]) for row in rows(drawn(evidence, "detection", PAGE_IN), "faults detected")}
     assert list(shown) == ["all faults", *(kind for kind, *_ in KINDS)]
     values = {row.metric: row.value for row in evidence.quantities}
     assert shown["disk-slow"] == values["shennong.recall_ratio[disk-slow]"]

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import csv
-import io
 from pathlib import Path
 
+import numpy as np
 import pytest
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import Floats, held
 from feitian_sim.report.plots import Plots
 from feitian_sim.report.sections.workloads import describe_workloads
 
@@ -36,9 +36,10 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return next((home / "out").glob("pause-*"))
 
 
-def curve(folder: Path, figure: str, series: str) -> list[float]:
-    rows = csv.DictReader(io.StringIO(Plots(folder).draw(figure).csv()))
-    return [float(row["y"]) for row in rows if row["series"] == series][:-1]
+def curve(folder: Path, figure: str, series: str) -> Floats:
+    """Return the value of a line in the middle of each second."""
+    times_s, values = np.array([(row[2], row[4]) for row in Plots(folder).draw(figure).rows if row[1] == series]).T
+    return held(times_s, values, np.arange(60) + 0.5)
 
 
 def test_a_failed_lookup_of_the_schema_is_no_further_error(folder: Path) -> None:
@@ -58,10 +59,10 @@ def test_the_figures_show_the_load_and_not_the_internal_traffic(folder: Path) ->
         assert {row[0] for row in Plots(folder).draw(name).rows} - {"marks"} == {RunData(folder).answer.loads[0].name}
 
 
-def test_the_percentiles_of_failed_requests_are_bounds(folder: Path) -> None:
-    bounds_s = [row[2] for row in Plots(folder).draw("latency").rows if row[1] == "bound of p50"]
-    assert {32.5, 37.5} <= set(bounds_s)
-    assert max(bounds_s) < 45
+def test_the_latency_has_a_gap_during_the_pause(folder: Path) -> None:
+    gaps_s = [row[2] for row in Plots(folder).draw("latency").rows if row[1] == "p50" and row[4] != row[4]]
+    assert {32.5, 37.5} <= set(gaps_s)
+    assert max(gaps_s) < 45
 
 
 def test_goodput_falls_while_attempts_continue(folder: Path) -> None:

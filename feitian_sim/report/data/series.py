@@ -57,11 +57,11 @@ def edges(duration_s: float, window_s: float) -> Floats:
 
 
 def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
-    """Return windows in which each long pause between events is exactly one window.
+    """Return window edges that include the start and the end of each long pause between events.
 
     With regular windows, those at both ends of a pause have some events, so the pause would look up to two windows
-    shorter than it was. Other windows keep at least half their width. Pauses that are frequent are the rhythm of the
-    events, and change nothing.
+    shorter than it was. Windows with events keep at least half their width. Pauses that are frequent are the rhythm of
+    the events, and change nothing.
     """
     if len(sorted_times_s) < _STALL_EVENTS:
         return window_edges
@@ -82,7 +82,7 @@ def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
         if end_s < duration_s:
             end_s = min(end_s, duration_s - width_s / 2)
         if end_s - start_s >= shortest_s:
-            is_kept &= (window_edges <= start_s - width_s / 2) | (window_edges >= end_s + width_s / 2)
+            is_kept &= np.minimum(abs(window_edges - start_s), abs(window_edges - end_s)) >= width_s / 2
             fitted_s += [start_s, end_s]
     return np.union1d(window_edges[is_kept], [*fitted_s, duration_s])
 

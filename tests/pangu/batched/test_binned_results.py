@@ -171,7 +171,7 @@ def test_a_batched_run_has_its_summary_figures_and_console(tmp_path, capsys):
     (report,) = tmp_path.glob("results/*/report.html")
     page = report.read_text(encoding="utf-8")
     assert "Requests were simulated one by one for 1" in page
-    assert "Stripes by missing pieces" in page
+    assert "Stripes degraded" in page
     assert (report.parent / "figures" / "latency.svg").is_file()
     assert invoke(["explore", str(report.parent), "--no-open"]) == 0
 

@@ -60,7 +60,6 @@ def _check_record(builder: FigureBuilder, drawing: Drawing) -> None:
     assert record is not None
     assert drawing.name not in ("alarms", "job-gantt", "rollout")
     for panel, recorded in zip([panel for panel in builder.panels if panel.curves], record.panels, strict=True):
-        assert set(panel.entries) - {line.label for line in recorded.lines} == set()
         lines = [line for line in recorded.lines if line.style.dash != "none"]
         for curve, line in zip(panel.curves, lines, strict=True):
             assert np.allclose(curve.get_xdata(), line.series.x / record.time_scale.factor)

@@ -81,6 +81,7 @@ def _centred(layer: list[str]) -> dict[str, float]:
 
 def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Places, path: list[str]) -> None:
     panel = builder.panel("tasks", Scale(1.0, "layer"), Scale(1.0, ""), "tasks")
+    panel.min_named = 1
     axes = panel.axes
     critical = list(pairwise(path))
     edges = [(other, task.name) for task in tasks.values() for other in task.after if other in tasks]

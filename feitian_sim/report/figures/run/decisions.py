@@ -42,7 +42,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         else:
             panel.axes.set_ylim(0, 1.1 * longest.largest / scale.factor)
         rates = step_series(windows, [count / np.diff(windows) for count, _, _ in sums])
-        below = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "decisions")
+        below = builder.panel("rate", time_scale(data), Scale(1.0, "1/s"), "decision rate")
         below.line("decisions", rates, _RATE, steps=True)
         below.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)

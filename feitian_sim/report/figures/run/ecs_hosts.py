@@ -33,7 +33,7 @@ _COUNT = Scale(1.0, "")
 _HOSTS = MappingProxyType(
     {
         "all": ("hosts", "", SeriesStyle(BASELINE_GREY, SOLID, 1.4)),
-        "with instances": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
+        "with VMs": ("used_hosts", "", SeriesStyle(BLUE, SOLID)),
     }
 )
 _SHARES = MappingProxyType(
@@ -52,17 +52,17 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
     windows = window_edges(data)
     few = {
-        "instances\ndown": step_series(windows, [_down(run, windows) for run in data.runs]),
-        "requests\nrejected": step_series(windows, [_rejected(run, windows) for run in data.runs]),
+        "VMs down": step_series(windows, [_down(run, windows) for run in data.runs]),
+        "VMs rejected": step_series(windows, [_rejected(run, windows) for run in data.runs]),
     }
     few = {label: series for label, series in few.items() if series.largest}
     builder = FigureBuilder([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
     with paper_style():
         _sampled(builder, data, "hosts", _COUNT, _HOSTS)
-        _sampled(builder, data, "instances", _COUNT, {"instances": ("instances", "", CYCLE[0])})
+        _sampled(builder, data, "VMs", _COUNT, {"VMs": ("instances", "", CYCLE[0])})
         _sampled(builder, data, "share of hosts", PERCENT, _SHARES)
         for label, series in few.items():
-            panel = builder.panel(label.replace("\n", " "), time_scale(data), _COUNT, label)
+            panel = builder.panel(label, time_scale(data), _COUNT, label)
             panel.line(panel.name, series, CYCLE[1], steps=True)
             panel.axes.set_ylim(0, 1.15 * series.largest)
     draw_timeline(builder, data)
@@ -74,7 +74,7 @@ def _sampled(
 ) -> None:
     """Draw a panel of sampled columns over time, omitting ratios that are always 0."""
     runs = [run for run in data.runs if run.count(_SAMPLED)]
-    panel = builder.panel(label.replace("\n", " "), time_scale(data), scale, label)
+    panel = builder.panel(label, time_scale(data), scale, label)
     largest = 0.0
     for name, (part, whole, series_style) in lines.items():
         values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]

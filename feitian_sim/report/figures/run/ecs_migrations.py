@@ -77,7 +77,7 @@ def _label(rounds: int, down_s: float) -> str:
 
 def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
     panel = builder.panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
-    for label, values, series_style in (("instance down", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
+    for label, values, series_style in (("downtime", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
         panel.line(label, Series(*thinned(*shares(values, np.zeros(0)))), series_style, steps=True)
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(LogLocator())

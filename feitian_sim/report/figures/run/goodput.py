@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.columns import peek, row_count, select
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.measures.request_bins import weights, with_bins
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, add_sampling_error, counts, edges, step_series
+from feitian_sim.report.data.series import Floats, add_sampling_error, counts, edges, fit_edges_to_stalls, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -23,7 +23,7 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
-from feitian_sim.report.figures.drawing.units import REQUESTS_PER_S, round_window_s
+from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, REQUESTS_PER_S, round_window_s
 
 #: The facts that end the requests of each service, from the top layer down.
 _REQUESTS = {
@@ -46,7 +46,6 @@ _PANELS, _WINDOWS = 3, 60
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """A panel of request rates for each service with a load whose requests failed or were retried."""
-    windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
     shown = [title for title, kind in _REQUESTS.items() if any(_has_trouble(run, kind) for run in data.runs)][:_PANELS]
     if not shown:
         return Omitted("no request of a workload failed or was retried")
@@ -54,6 +53,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         for title in shown:
             panel = builder.panel(title, time_scale(data), REQUESTS_PER_S, f"{title} requests")
+            windows = _choose_windows(data, _REQUESTS[title])
             rates = [_rates(run, _REQUESTS[title], windows) for run in data.runs]
             for label, series_style in _STYLES.items():
                 series = step_series(windows, [run[label] for run in rates])
@@ -66,6 +66,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     draw_timeline(builder, data)
     caption = "Successful (goodput) and failed requests. Attempts include retries; servers rejected the shed requests."
     return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
+
+
+def _choose_windows(data: RunData, kind: str) -> Floats:
+    """Return the edges of the bins. By default, those of a single run are fitted to its stalls."""
+    windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
+    if len(data.runs) > 1 or CHOSEN_WINDOW_S.get() is not None or not (ended := _of_loads(data.runs[0], kind)):
+        return windows
+    return fit_edges_to_stalls(windows, np.sort(peek(ended, "time_s")[peek(ended, "error") == ""]))
 
 
 def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:

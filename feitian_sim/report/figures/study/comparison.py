@@ -177,7 +177,7 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
     if not named:
         return Omitted("the variants differ in fewer than two metrics of the table")
     pairs = [named[name] for name in layout.select(list(named), _PANELS)]
-    builder = layout.create_builder(len(pairs), 1.6, min(2, len(pairs)))
+    builder = layout.create_builder(len(pairs), 2.1 if len(pairs) == 1 else 1.6, min(2, len(pairs)))
     builder.legend_title = compared.format_keys()
     with paper_style():
         for label in compared.labels:

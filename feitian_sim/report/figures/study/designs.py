@@ -118,9 +118,7 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
     return builder.finish(
         "recovery",
         "Recovery after a loss",
-        "The bytes of the replicas or pieces that are missing, as the mean over the units of a level, without a "
-        "replacement. On a level with many units, it is the mean of typical ones, so the worst repair can end later: see "
-        "'Every simulated loss'. A line that ends above zero has not regained full redundancy.",
+        "Missing replicas or shards, as the mean over the losses. A line that ends above zero has not recovered.",
     )
 
 
@@ -169,17 +167,13 @@ def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout)
         panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))
         panel.axes.yaxis.set_minor_formatter(NullFormatter())
         panel.axes.set(title=f"layout {panel_name}", xlabel="assumed power outages per year")
-    caption = (
-        "The table's chance for a year, combined with that for each of n outages: 1 - (1 - year)(1 - outage)^n. An "
-        f"outage destroys each machine with a chance of {format_quantity(table.assumptions.outage_loss_ratio, 'ratio')}. "
-        "Read it at your site's number of outages. Where a line is level, other failures decide. A design with rarer "
-        "losses usually has larger ones: see the table."
-    )
+    destroyed = format_quantity(table.assumptions.outage_loss_ratio, "ratio")
+    caption = f"Each outage destroys {destroyed} of the machines."
     rows = (_YEARLY_ROW, _OUTAGE_ROW)
     if bounded := [name for name, _, column in drawn if any(_is_lower_bound(column, row) for row in rows)]:
         caption += f" Only a lower bound: {join_words(bounded)}."
     if undrawn := [design.name for design in designs if design not in drawn]:
-        caption += f" Not drawn, since the chance is unknown or 0: {join_words(undrawn)}."
+        caption += f" Not drawn, because unknown or 0: {join_words(undrawn)}."
     return builder.finish("outages", "Yearly chance of a loss against power outages", caption)
 
 
