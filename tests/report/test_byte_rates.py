@@ -1,10 +1,12 @@
 """Bytes count when they move, and failed requests count as slow: in figures, the console, the summary and metrics."""
 
+from dataclasses import replace
+
 import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import loads
-from feitian_sim.report.data import curves
+from feitian_sim.report.data import curves, run_curves
 from feitian_sim.report.data.latency_samples import LatencySample
 from feitian_sim.report.figures.run import goodput, repair
 from feitian_sim.scenario import build
@@ -24,6 +26,8 @@ _LARGE = (
     " {kind: write, name: writers, file_size: 200MiB, arrival: {kind: poisson, rate: 0.3/s}}]"
 )
 _PAUSE = "faults=[{kind: process-pause, at: 10s, duration: 20s, target: {role: pangu.chunkserver, mode: all}}]"
+#: The bin from 25 s to 30 s then has more failures than successes.
+_PAUSE_TO_29_S = "faults[0].duration=19s"
 _OUTAGE = "faults=[{kind: machine-crash, at: 10s, duration: 15s, target: {role: pangu.chunkserver, mode: all}}]"
 _CRASH = "faults=[{kind: machine-crash, at: 2s, target: {machine: r1/m1}}]"
 _DRAIN = "operations=[{kind: machine-drain, at: 5s, target: {machine: r1/m1}}]"
@@ -101,9 +105,9 @@ def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, nam
 
 
 def test_dropped_arrivals_count_as_the_slowest_requests():
-    _, result = _run(_SMALL, _PAUSE, "load[0].max_in_flight=10")
+    _, result = _run(_SMALL, _PAUSE, _PAUSE_TO_29_S, "load[0].max_in_flight=10")
     median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
-    assert median.y[(median.x > 15) & (median.x < 30)].tolist() == [slowest_s] * 3
+    assert median.y[(median.x > 15) & (median.x < 30)] == pytest.approx([np.nan, np.nan, slowest_s], nan_ok=True)
     plots = collect_curves(result)
     assert np.nanmax(plots["p50 latency"].values["readers"]) == slowest_s
     failures = plots["Requests failed"]
@@ -117,6 +121,13 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         ((_SMALL, _PAUSE), loads, "measure", lambda groups: groups[-1:] * len(groups), "hides an outage"),
         (
             (_SMALL, _PAUSE, _IMPATIENT),
+            run_curves,
+            "trace_percentile",
+            lambda series: replace(series, y=np.nan_to_num(series.y, nan=2.0)),
+            "a value where nothing succeeded",
+        ),
+        (
+            (_SMALL, _PAUSE, _PAUSE_TO_29_S, _IMPATIENT),
             LatencySample,
             "of",
             lambda sample: sample._replace(latency_s=np.where(sample.failed, 1e-3, sample.latency_s)),
