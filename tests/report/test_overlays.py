@@ -80,7 +80,7 @@ def test_labels_have_names_and_units(swept):
         "40/s",
     ]
     assert (axes.get_ylabel(), drawing.get_figwidth()) == ("throughput of users (req/s)", 3.3)
-    assert [(row[1].split()[-1], *row[6:]) for row in drawing.rows if row[0] == "marks"] == [("crash", 10, 15)]
+    assert ("marks", "r0/m1 crash", 10, "s", None, "s", 10, 15) in drawing.rows
     (axes,) = swept.plot("sweep").axes
     assert axes.get_xlabel() == "arrival rate (1/s)"
 

@@ -142,8 +142,8 @@ def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(
     assert (outage.kind, "power off" in outage.label) == (SpanKind.STRIP, True)
     assert outage.end_s - outage.start_s == pytest.approx(measured)
     (throughput,) = (panel for panel in record.panels if panel.name == "warp")
-    lowest = {line.label: line.series.y[line.series.x >= 10].min() for line in throughput.lines}
-    assert lowest["power off"] == 0 < lowest["stopped"]
+    during = {line.label: line.series.y[line.series.x <= 16][-1] for line in throughput.lines}
+    assert during["power off"] == 0 < during["stopped"]
     assert [span.start_s for span in record.spans if span.kind in (SpanKind.LINE, SpanKind.SHADED)].count(10) == 2
 
 

@@ -112,7 +112,7 @@ def test_a_study_of_redundancies_names_the_amounts_of_data(file: Path, study: st
 
 def test_linked_points_are_drawn_as_one_line(file: Path) -> None:
     points = [{"cluster.racks": racks, "pangu.dataset.bytes": f"{racks}GB"} for racks in (4, 6, 8)]
-    table = feitian_sim.sweep(file, points, overrides=["pangu.survey={bursts: [1]}", "show=[pangu.fill_ratio]"])
+    table = feitian_sim.sweep(file, points, overrides=["pangu.survey={bursts: [1]}", "show=[pangu.copysets_count]"])
     (axes,) = feitian_sim.Results(table.attrs["directory"]).plot("sweep").axes
     assert list(axes.lines[0].get_xdata()) == [4, 6, 8]
     (top,) = axes.child_axes
