@@ -109,7 +109,8 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
     median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
     assert median.y[(median.x > 15) & (median.x < 30)] == pytest.approx([np.nan, np.nan, slowest_s], nan_ok=True)
     plots = collect_curves(result)
-    assert np.nanmax(plots["p50 latency"].values["readers"]) == slowest_s
+    medians = plots["p50 latency"]
+    assert np.isnan(medians.values["readers"][(medians.times_s > 11) & (medians.times_s < 28)]).all()
     failures = plots["Requests failed"]
     dropped_count = result.tables.count("workloads.dropped")
     assert failures.values["readers"].sum() * failures.times_s[1] == pytest.approx(dropped_count)
