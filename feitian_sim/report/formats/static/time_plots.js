@@ -1,0 +1,596 @@
+// Time plots: draws the record in each .time-plot element (see time_plots.py) with uPlot.
+// All plots of the page share one cursor and one zoom. Times are in seconds, and values in base units.
+// Labels come from the user's scenario, so they reach the page only as text nodes.
+
+const AXIS_PX = 44; // Left of the plots, for the labels of the y axis.
+const EDGE_PX = 16; // Right of the plots, for half of the last time label.
+const TIME_AXIS_PX = 24;
+const PADDING_PX = 7; // Above and below a plot, for half of a label of the y axis.
+const NAME_GAP_PX = 6; // Between a bar and its name.
+const PLOT_HEIGHTS_PX = [210, 140, 112, 84]; // By the number of panels; the last one also for more.
+const MIN_DRAG_PX = 5;
+const MIN_ZOOM_S = 1e-3;
+const MAX_TOOLTIP_LINES = 12; // With more lines, the tooltip has only the panel under the pointer.
+const MAX_TOOLTIP_SPANS = 6;
+const NULL_EXPAND = 2; // For uPlot.join: a gap also covers the times that only other lines have.
+
+/** The colours of style.py that console.css defines for both themes. */
+const THEME_COLOURS = {
+  "#0072B2": "--c0",
+  "#D55E00": "--c1",
+  "#CC5500": "--c1",
+  "#009E73": "--c2",
+  "#CC79A7": "--c3",
+  "#E69F00": "--c4",
+  "#56B4E9": "--c5",
+  "#000000": "--c6",
+  "#333333": "--c6",
+};
+
+const DARK_PREFERENCE = matchMedia("(prefers-color-scheme: dark)");
+
+const figures = [];
+let zoom = null; // [start, end], or null if each figure shows its own range.
+
+// Elements and colours
+
+function create(tag, className, ...children) {
+  const element = document.createElement(tag);
+  element.className = className;
+  element.append(...children);
+  return element;
+}
+
+function readStyle(property) {
+  return getComputedStyle(document.body).getPropertyValue(property).trim();
+}
+
+/** Return a line's colour in the present theme. The colours for paper are too dark for a dark page. */
+function chooseColour(line) {
+  if (line.colour in THEME_COLOURS) return readStyle(THEME_COLOURS[line.colour]);
+  const scheme = readStyle("color-scheme");
+  const isDark = scheme === "dark" || (scheme === "light dark" && DARK_PREFERENCE.matches);
+  return isDark ? `oklch(from ${line.colour} max(l, 0.68) c h)` : line.colour;
+}
+
+function fade(colour, percent) {
+  return `color-mix(in srgb, ${colour} ${percent}%, transparent)`;
+}
+
+function measureStroke(line) {
+  const width = Math.max(1.25, 1.5 * line.width);
+  return { width, dash: line.dash.map((length) => length * width) };
+}
+
+/** Return a sample of a line, followed by a label. */
+function createEntry(line, label) {
+  const { width, dash } = measureStroke(line);
+  const key = document.createElementNS("http://www.w3.org/2000/svg", "svg");
+  const path = document.createElementNS(key.namespaceURI, "path");
+  key.setAttribute("class", "tp-key");
+  path.setAttribute("d", line.hasStroke ? "M0 4H20" : "M9 4a1 1 0 1 0 2 0a1 1 0 1 0-2 0");
+  path.style.stroke = chooseColour(line);
+  path.style.strokeWidth = width + 0.4;
+  path.style.strokeDasharray = dash.join(" ");
+  key.append(path);
+  return create("span", "tp-entry", key, label);
+}
+
+// Numbers
+
+/** Format with three significant digits, but keep all digits before the point. */
+function formatNumber(number) {
+  const digits = Math.abs(number) >= 1000 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 };
+  return number.toLocaleString("en-US", digits);
+}
+
+function formatValue(value, panel) {
+  const scale = panel.hoverScales.find(({ smallest }) => Math.abs(value) >= smallest) ?? panel.scale;
+  return `${formatNumber(value / scale.factor)} ${scale.unit}`.trim();
+}
+
+function formatTick(number) {
+  const notation = Math.abs(number) >= 10000 ? "compact" : "standard";
+  return number.toLocaleString("en-US", { notation, maximumSignificantDigits: 4 }).replace("K", "k");
+}
+
+function formatTime(time, scale) {
+  return `${(time / scale.factor).toLocaleString("en-US", { maximumSignificantDigits: 10 })} ${scale.unit}`;
+}
+
+// Axes
+
+function listMultiples(low, high, step) {
+  const multiples = [];
+  for (let count = Math.ceil(low / step - 1e-9); count <= high / step + 1e-9; count++) multiples.push(count * step + 0);
+  return multiples;
+}
+
+/** Return the smallest of 1, 2, 5, 10, 20, ... (or their tenths, and so on) that is at least `least`. */
+function roundStep(least) {
+  const power = 10 ** Math.floor(Math.log10(least));
+  return power * [1, 2, 5, 10].find((multiple) => multiple * power >= least * (1 - 1e-9));
+}
+
+function listDecades(low, high, count) {
+  const stride = Math.max(1, Math.ceil(Math.log10(high / low) / count));
+  return listMultiples(Math.log10(low), Math.log10(high), stride).map((power) => 10 ** power);
+}
+
+/** Each kind of y axis: the height of a value on it, and up to about `count` ticks. Both are in the axis's unit. */
+const AXES = {
+  linear: {
+    place: (value) => value,
+    listTicks: (low, high, count) => listMultiples(low, high, roundStep((high - low) / count)),
+  },
+  log: {
+    place: (value) => Math.log10(Math.max(value, 1e-30)),
+    listTicks(low, high, count) {
+      const decades = listDecades(low, high, count);
+      if (decades.length >= 2) return decades;
+      const finer = listDecades(low / 10, high, Infinity).flatMap((decade) => [decade, 2 * decade, 5 * decade]);
+      const ticks = finer.filter((tick) => tick >= low && tick <= high);
+      return ticks.length >= 2 ? ticks : AXES.linear.listTicks(low, high, count);
+    },
+  },
+  symlog: {
+    place: (value) => (value <= 1 ? value : 1 + Math.log10(value)),
+    listTicks(low, high, count) {
+      const decades = listDecades(1, high, count - 1);
+      // Where decades are left out, 1 is too close to 0.
+      return [0, ...(decades[1] > 10 ? decades.slice(1) : decades)];
+    },
+  },
+};
+
+function placeValue(value, panel) {
+  return value === null ? null : AXES[panel.axis].place(value / panel.scale.factor);
+}
+
+function getRange(figure) {
+  return zoom ?? [figure.start, figure.end];
+}
+
+function getPlotWidth(figure) {
+  return figure.width - AXIS_PX - EDGE_PX;
+}
+
+/** Return the distance of a time from the left edge of the plots, in pixels. */
+function placeTime(time, figure) {
+  const [start, end] = getRange(figure);
+  return ((time - start) / (end - start)) * getPlotWidth(figure);
+}
+
+/** Return a round duration, in the figure's unit of time, that is at least `pixels` wide. */
+function roundDuration(pixels, figure) {
+  const [start, end] = getRange(figure);
+  const { factor } = figure.timeScale;
+  return factor * roundStep((((end - start) / factor) * pixels) / getPlotWidth(figure));
+}
+
+function isInRange(span, figure) {
+  const [start, end] = getRange(figure);
+  return span.end >= start && span.start <= end && (span.kind !== "line" || span.start >= start);
+}
+
+// Rows of faults and states
+
+function addBar(row, span, figure) {
+  const width = getPlotWidth(figure);
+  const end = span.kind === "line" ? span.start : span.end;
+  const left = Math.min(Math.max(0, placeTime(span.start, figure)), width - 2);
+  const right = Math.max(left + 2, Math.min(width, placeTime(end, figure)));
+  const bar = create("div", `tp-bar tp-${span.kind}`);
+  bar.style.left = `${left}px`;
+  bar.style.width = `${right - left}px`;
+  bar.title = `${span.label}: ${formatTime(span.start, figure.timeScale)}`;
+  row.append(bar);
+  return { bar, left, right };
+}
+
+function addName(row, span, figure) {
+  const name = create("div", `tp-name tp-${span.kind}`, span.label);
+  name.title = span.label;
+  name.style.maxWidth = `${getPlotWidth(figure) - 2 * NAME_GAP_PX}px`;
+  row.append(name);
+  return name;
+}
+
+/** Draw each named span in the first row that has room for its bar and its name. */
+function drawNamedSpans(figure) {
+  const width = getPlotWidth(figure);
+  const spans = figure.spans.filter((span) => !["strip", "tick"].includes(span.kind) && isInRange(span, figure));
+  const rows = [];
+  const addRow = () => {
+    rows.push({ element: figure.rows.appendChild(create("div", "tp-row")), taken: [] });
+    return rows.at(-1);
+  };
+  for (const span of spans) {
+    const { bar, left, right } = addBar(figure.rows, span, figure);
+    const name = addName(figure.rows, span, figure);
+    const needed = name.offsetWidth + 2 * NAME_GAP_PX;
+    // Inside the bar, after it, or before it; or else as far as possible across it.
+    let nameLeft = Math.max(0, width - needed);
+    if (needed <= right - left) nameLeft = left;
+    else if (right + needed <= width) nameLeft = right;
+    else if (needed <= left) nameLeft = left - needed;
+    else if (span.kind === "line") {
+      nameLeft = left > width / 2 ? 0 : right;
+      name.style.maxWidth = `${Math.max(left, width - right) - 2 * NAME_GAP_PX}px`;
+    }
+    name.style.left = `${nameLeft + NAME_GAP_PX}px`;
+    const from = Math.min(left, nameLeft);
+    const to = Math.max(right, nameLeft + needed);
+    const row = rows.find(({ taken }) => taken.every((other) => other.to <= from || to <= other.from)) ?? addRow();
+    row.taken.push({ from, to });
+    row.element.append(bar, name);
+  }
+  // The plots must not move under the pointer when a zoom leaves fewer names.
+  figure.namedRowCount = Math.max(figure.namedRowCount, rows.length);
+  while (rows.length < figure.namedRowCount) addRow();
+}
+
+/** Draw the spans of one label as a row. Its name stands beside a bar, or above the row if the bars leave no room. */
+function drawTrack(spans, figure) {
+  const row = figure.rows.appendChild(create("div", "tp-row tp-track"));
+  const bars = spans.filter((span) => isInRange(span, figure)).map((span) => addBar(row, span, figure));
+  const name = addName(row, spans[0], figure);
+  const needed = name.offsetWidth + 2 * NAME_GAP_PX;
+  const afterLast = Math.max(0, ...bars.map((bar) => bar.right));
+  const beforeFirst = (bars[0]?.left ?? 0) - needed;
+  const isFree = (left) =>
+    left >= 0 && left + needed <= getPlotWidth(figure) && bars.every((bar) => bar.right <= left || left + needed <= bar.left + 0.01);
+  const left = [afterLast, beforeFirst, ...bars.map((bar) => bar.right)].find(isFree);
+  if (left === undefined) figure.crowdedLabels.add(spans[0].label);
+  if (figure.crowdedLabels.has(spans[0].label)) row.classList.add("tp-crowded");
+  else name.style.left = `${left + NAME_GAP_PX}px`;
+}
+
+function drawRows(figure) {
+  figure.rows.replaceChildren();
+  drawNamedSpans(figure);
+  for (const kind of ["tick", "strip"]) {
+    const spans = figure.spans.filter((span) => span.kind === kind);
+    for (const label of new Set(spans.map((span) => span.label))) {
+      const track = spans.filter((span) => span.label === label);
+      drawTrack(track.sort((first, second) => first.start - second.start), figure);
+    }
+  }
+}
+
+// Panels
+
+/** Paint the shaded spans and the lines of instants behind a panel's curves. */
+function paintSpans(chart, figure) {
+  const { ctx, bbox } = chart;
+  const place = (time) => bbox.left + Math.min(Math.max(0, placeTime(time, figure) * uPlot.pxRatio), bbox.width);
+  const spans = figure.spans.filter((span) => isInRange(span, figure));
+  const fills = { "warm-up": fade(readStyle("--soft"), 10), shaded: readStyle("--window") };
+  ctx.save();
+  for (const [kind, fill] of Object.entries(fills)) {
+    // One path, so that spans that overlap are not darker.
+    ctx.beginPath();
+    for (const span of spans.filter((span) => span.kind === kind)) {
+      ctx.rect(place(span.start), bbox.top, Math.max(1, place(span.end) - place(span.start)), bbox.height);
+    }
+    ctx.fillStyle = fill;
+    ctx.fill();
+  }
+  ctx.fillStyle = fade(readStyle("--bad"), 70);
+  for (const span of spans.filter((span) => span.kind === "line")) {
+    ctx.fillRect(Math.round(place(span.start)), bbox.top, uPlot.pxRatio, bbox.height);
+  }
+  ctx.restore();
+}
+
+/** Paint hollow markers on lower bounds, and dots on the values that no line reaches. */
+function paintMarkers(chart, panel, figure) {
+  const { ctx } = chart;
+  const [start, end] = getRange(figure);
+  const background = readStyle("--card");
+  ctx.save();
+  ctx.setLineDash([]);
+  ctx.lineWidth = 1.25 * uPlot.pxRatio;
+  for (const line of panel.lines) {
+    const colour = chooseColour(line);
+    line.values.forEach((value, index) => {
+      const time = line.times[index];
+      const isBound = line.bounds.has(index);
+      const isAlone = !line.steps && line.values[index - 1] == null && line.values[index + 1] == null;
+      if (value === null || time < start || time > end || !(isBound || isAlone || !line.hasStroke)) return;
+      const y = chart.valToPos(placeValue(value, panel), "y", true);
+      ctx.beginPath();
+      ctx.arc(chart.valToPos(time, "x", true), y, (isBound ? 2.6 : 1.4) * uPlot.pxRatio, 0, 2 * Math.PI);
+      ctx.fillStyle = isBound ? background : colour;
+      ctx.strokeStyle = colour;
+      ctx.fill();
+      ctx.stroke();
+    });
+  }
+  ctx.restore();
+}
+
+/** Return the table of uPlot for one column of a line. A step before a gap needs a point at its end. */
+function tabulate(line, column, panel) {
+  const times = [];
+  const heights = [];
+  const add = (time, value) => {
+    // uPlot.join keeps one value for each time, and a jump has two.
+    times.push(Math.max(time, (times.at(-1) ?? -Infinity) + 1e-7));
+    heights.push(placeValue(value, panel));
+  };
+  column.forEach((value, index) => {
+    if (line.steps && value === null && column[index - 1] != null) add(line.times[index], column[index - 1]);
+    add(line.times[index], value);
+  });
+  return [times, heights];
+}
+
+/** Return the data, the series and the bands of uPlot for a panel. The first line is drawn last, on top. */
+function listSeries(panel) {
+  const tables = [];
+  const series = [{}];
+  const bands = [];
+  for (const line of [...panel.lines].reverse()) {
+    const colour = chooseColour(line);
+    const { width, dash } = measureStroke(line);
+    const paths = line.steps ? uPlot.paths.stepped({ align: 1, alignGaps: 0 }) : uPlot.paths.linear();
+    const add = (column, style) => {
+      tables.push(tabulate(line, column, panel));
+      return series.push({ paths, points: { show: false }, ...style }) - 1;
+    };
+    if (line.low && line.high) {
+      const edges = [line.high, line.low].map((column) => add(column, { stroke: "transparent" }));
+      bands.push({ series: edges, fill: fade(colour, panel.lines.length > 3 ? 10 : 16) });
+    }
+    const isArea = panel.lines.length === 1 && !line.low && line.hasStroke && panel.axis !== "log";
+    add(line.values, {
+      stroke: line.hasStroke ? colour : "transparent",
+      fill: isArea ? fade(colour, 10) : undefined,
+      width,
+      dash: dash.map((length) => length * uPlot.pxRatio),
+    });
+  }
+  return { data: uPlot.join(tables, tables.map(() => [0, NULL_EXPAND])), series, bands };
+}
+
+function createChart(panel, figure, parent) {
+  const isLast = panel === figure.panels.at(-1);
+  const plotHeight = PLOT_HEIGHTS_PX[figure.panels.length - 1] ?? PLOT_HEIGHTS_PX.at(-1);
+  const axis = AXES[panel.axis];
+  const [lowest, high] = panel.limits.map((limit) => limit / panel.scale.factor);
+  const low = panel.axis === "log" ? lowest : Math.min(0, ...panel.lines.map((line) => line.smallest / panel.scale.factor));
+  const ticks = axis.listTicks(low, high, Math.min(6, Math.floor(plotHeight / 17)));
+  const { data, series, bands } = listSeries(panel);
+  const axisStyle = {
+    font: `11px ${readStyle("font-family")}`,
+    stroke: readStyle("--soft"),
+    ticks: { show: false },
+    grid: { stroke: fade(readStyle("--soft"), 14), width: 1 },
+  };
+  const options = {
+    width: figure.width,
+    height: PADDING_PX + plotHeight + (isLast ? TIME_AXIS_PX : PADDING_PX),
+    padding: [PADDING_PX, EDGE_PX, 0, 0],
+    legend: { show: false },
+    cursor: { x: false, y: false, points: { show: false }, drag: { setScale: false }, bind: { dblclick: () => null } },
+    scales: {
+      x: { time: false, range: () => getRange(figure) },
+      y: { range: () => [axis.place(low), axis.place(high)] },
+    },
+    axes: [
+      {
+        ...axisStyle,
+        size: isLast ? TIME_AXIS_PX : PADDING_PX,
+        gap: 7,
+        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 56, figure)),
+        values: (_, times) => times.map((time) => (isLast ? formatTime(time, figure.timeScale) : "")),
+      },
+      { ...axisStyle, size: AXIS_PX, gap: 6, splits: () => ticks.map(axis.place), values: () => ticks.map(formatTick) },
+    ],
+    series,
+    bands,
+    hooks: {
+      drawAxes: [(chart) => paintSpans(chart, figure)],
+      draw: [(chart) => paintMarkers(chart, panel, figure)],
+      setSelect: [zoomToSelection],
+    },
+  };
+  return new uPlot(options, data, parent);
+}
+
+function listLabels(panel) {
+  return JSON.stringify(panel?.lines.map((line) => [line.label, line.colour, line.dash]));
+}
+
+function drawPanel(panel, index, figure) {
+  const unit = create("span", "tp-unit", panel.scale.unit ? ` (${panel.scale.unit})` : "");
+  const legend = create("div", "tp-legend");
+  const isExplained = panel.lines.length === 1 || listLabels(panel) === listLabels(figure.panels[index - 1]);
+  if (!isExplained) legend.append(...panel.lines.map((line) => createEntry(line, line.label)));
+  const element = create("div", "tp-panel", create("div", "tp-heading", create("div", "tp-title", panel.label, unit), legend));
+  element.dataset.panel = panel.name;
+  figure.body.append(element);
+  panel.chart?.destroy();
+  panel.chart = createChart(panel, figure, element);
+  panel.marks = panel.chart.over.appendChild(create("div", "tp-marks"));
+  panel.chart.over.addEventListener("pointermove", (event) => hover(event, panel, figure));
+  panel.chart.over.addEventListener("pointerleave", clearCursor);
+}
+
+function createFooter(figure) {
+  const footer = create("div", "tp-footer");
+  if (figure.panels.some((panel) => panel.lines.some((line) => line.bounds.size))) {
+    footer.append(create("span", "tp-entry", create("span", "tp-hollow"), "lower bound: few or unanswered requests"));
+  }
+  footer.append(create("span", "tp-hint", "Drag to zoom, double-click to reset"));
+  return footer;
+}
+
+/** Draw a figure anew, for its present width and the present theme. A folded figure waits until it has a width. */
+function drawFigure(figure) {
+  figure.width = figure.element.clientWidth;
+  if (getPlotWidth(figure) <= 0) return;
+  figure.namedRowCount = 0;
+  figure.crowdedLabels = new Set();
+  figure.body.replaceChildren(figure.rows);
+  drawRows(figure);
+  figure.panels.forEach((panel, index) => drawPanel(panel, index, figure));
+  figure.body.append(createFooter(figure));
+}
+
+function listDrawnFigures() {
+  return figures.filter((figure) => getPlotWidth(figure) > 0);
+}
+
+// Zoom
+
+function setZoom(range) {
+  zoom = range;
+  clearCursor();
+  for (const figure of figures) figure.element.classList.toggle("tp-zoomed", zoom !== null);
+  for (const figure of listDrawnFigures()) {
+    const [min, max] = getRange(figure);
+    drawRows(figure);
+    for (const panel of figure.panels) panel.chart.setScale("x", { min, max });
+  }
+}
+
+function zoomToSelection(chart) {
+  const { left, width } = chart.select;
+  const range = [chart.posToVal(left, "x"), chart.posToVal(left + width, "x")];
+  chart.setSelect({ left: 0, width: 0 }, false);
+  if (width >= MIN_DRAG_PX && range[1] - range[0] >= MIN_ZOOM_S) setZoom(range);
+}
+
+// Hover
+
+/** Return the index of the point that a line shows at a time: the step that holds, or the nearest point. Else -1. */
+function findPoint(line, time) {
+  const { times } = line;
+  const before = times.findLastIndex((other) => other <= time);
+  if (line.steps) return time > times.at(-1) ? -1 : before;
+  // A point in the middle of a window stands for half a window beyond each end of the line.
+  if (before < 0) return times[0] - time <= (times[1] - times[0]) / 2 ? 0 : -1;
+  if (before === times.length - 1) return time - times[before] <= (times[before] - (times[before - 1] ?? 0)) / 2 ? before : -1;
+  return time - times[before] <= times[before + 1] - time ? before : before + 1;
+}
+
+function createCursor(time, figure) {
+  const cursor = create("div", "tp-cursor");
+  cursor.style.left = `${placeTime(time, figure)}px`;
+  return cursor;
+}
+
+function markTime(time, panel, figure) {
+  panel.marks.append(createCursor(time, figure));
+  for (const line of panel.lines) {
+    const index = findPoint(line, time);
+    if (line.values[index] == null) continue;
+    const left = placeTime(line.steps ? time : line.times[index], figure);
+    const top = panel.chart.valToPos(placeValue(line.values[index], panel), "y");
+    if (left < 0 || left > getPlotWidth(figure) || top < 0 || top > panel.chart.bbox.height / uPlot.pxRatio + 1) continue;
+    const dot = panel.marks.appendChild(create("div", "tp-dot"));
+    Object.assign(dot.style, { left: `${left}px`, top: `${top}px`, background: chooseColour(line) });
+  }
+}
+
+/** Return a line's value at a time, with its band. */
+function createReading(line, time, panel) {
+  const index = findPoint(line, time);
+  const value = line.values[index];
+  if (value == null) return create("div", "tp-reading tp-remark", "no value");
+  const text = (line.bounds.has(index) ? "≥ " : "") + formatValue(value, panel);
+  const reading = create("div", "tp-reading", create("span", "tp-value", text));
+  const low = line.low?.[index];
+  const high = line.high?.[index];
+  if (low != null && high != null && low < high) {
+    reading.append(create("span", "tp-remark", ` (${formatValue(low, panel)} to ${formatValue(high, panel)})`));
+  }
+  return reading;
+}
+
+function fillTooltip(time, hovered, figure) {
+  const { tooltip } = figure;
+  tooltip.append(create("div", "tp-time", formatTime(time, figure.timeScale)));
+  const reach = roundDuration(1, figure);
+  const active = figure.spans.filter((span) => span.start - reach < time && time < span.end + reach);
+  for (const span of [...new Map(active.map((span) => [span.label, span])).values()].slice(0, MAX_TOOLTIP_SPANS)) {
+    tooltip.append(create("div", `tp-active tp-${span.kind}`, span.label));
+  }
+  const lineCount = figure.panels.flatMap((panel) => panel.lines).length;
+  for (const panel of lineCount > MAX_TOOLTIP_LINES ? [hovered] : figure.panels) {
+    tooltip.append(create("div", "tp-group", panel.label));
+    for (const line of panel.lines) {
+      const reading = createReading(line, time, panel);
+      Object.assign(reading.dataset, { panel: panel.name, series: line.label });
+      tooltip.append(createEntry(line, line.label), reading);
+    }
+  }
+}
+
+/** Put the tooltip beside the pointer, within the figure. */
+function moveTooltip(event, figure) {
+  const { tooltip } = figure;
+  const box = figure.element.getBoundingClientRect();
+  const x = event.clientX - box.left;
+  const left = x + 18 + tooltip.offsetWidth <= box.width ? x + 18 : x - 18 - tooltip.offsetWidth;
+  const top = Math.min(event.clientY - box.top - 20, Math.min(box.height, innerHeight - box.top) - tooltip.offsetHeight);
+  tooltip.style.left = `${Math.max(0, left)}px`;
+  tooltip.style.top = `${Math.max(0, top)}px`;
+}
+
+function hover(event, hovered, hoveredFigure) {
+  clearCursor();
+  if (event.buttons && event.pointerType === "mouse") return;
+  // The time is rounded before the values are looked up, so that they are those of the time that is shown.
+  const step = roundDuration(1, hoveredFigure);
+  const pointed = hovered.chart.posToVal(event.clientX - hovered.chart.over.getBoundingClientRect().left, "x");
+  const time = Number((Math.round(pointed / step) * step).toPrecision(11));
+  for (const figure of listDrawnFigures()) {
+    const [start, end] = getRange(figure);
+    if (time < start || time > end) continue;
+    for (const panel of figure.panels) markTime(time, panel, figure);
+  }
+  fillTooltip(time, hovered, hoveredFigure);
+  moveTooltip(event, hoveredFigure);
+}
+
+function clearCursor() {
+  for (const figure of listDrawnFigures()) {
+    figure.tooltip.replaceChildren();
+    for (const panel of figure.panels) panel.marks.replaceChildren();
+  }
+}
+
+// Start
+
+function readFigure(element) {
+  const figure = JSON.parse(element.querySelector("script").textContent);
+  for (const line of figure.panels.flatMap((panel) => panel.lines)) {
+    line.bounds = new Set(line.bounds);
+    line.smallest = line.values.reduce((smallest, value) => Math.min(smallest, value ?? 0), 0);
+  }
+  figure.element = element;
+  figure.width = 0;
+  figure.rows = create("div", "tp-rows");
+  figure.body = element.appendChild(create("div", "tp-body"));
+  figure.tooltip = element.appendChild(create("div", "tp-tooltip"));
+  return figure;
+}
+
+for (const element of document.querySelectorAll(".time-plot")) {
+  const figure = readFigure(element);
+  figures.push(figure);
+  element.style.setProperty("--axis", `${AXIS_PX}px`);
+  element.style.setProperty("--edge", `${EDGE_PX}px`);
+  element.addEventListener("dblclick", () => setZoom(null));
+  drawFigure(figure);
+  // Drawing changes the height, which an observer must not do at once.
+  const fitWidth = () => element.clientWidth !== figure.width && drawFigure(figure);
+  new ResizeObserver(() => requestAnimationFrame(fitWidth)).observe(element);
+}
+
+const drawAll = () => figures.forEach(drawFigure);
+new MutationObserver(drawAll).observe(document.documentElement, { attributeFilter: ["data-theme"] });
+DARK_PREFERENCE.addEventListener("change", drawAll);
