@@ -7,7 +7,10 @@ const EDGE_PX = 16; // Right of the plots, for half of the last time label.
 const TIME_AXIS_PX = 24;
 const PADDING_PX = 7; // Above and below a plot, for half of a label of the y axis.
 const NAME_GAP_PX = 6; // Between a bar and its name.
-const PLOT_HEIGHTS_PX = [210, 140, 112, 84]; // By the number of panels; the last one also for more.
+const HEADING_PX = 20;
+const FIGURE_PX = 560; // The panels shrink to keep a figure this high, so that the main one fits the first screen.
+const MAX_PLOT_PX = [220, 140, 110]; // By the number of panels; the last one also for more.
+const MIN_PLOT_PX = 62;
 const MIN_DRAG_PX = 5;
 const MIN_ZOOM_S = 1e-3;
 const MAX_TOOLTIP_LINES = 12; // With more lines, the tooltip has only the panel under the pointer.
@@ -26,6 +29,7 @@ const THEME_COLOURS = {
   "#000000": "--c6",
   "#333333": "--c6",
 };
+const BASELINE_GREY = "#9A9A9A";
 
 const DARK_PREFERENCE = matchMedia("(prefers-color-scheme: dark)");
 
@@ -86,7 +90,8 @@ function formatNumber(number) {
 
 function formatValue(value, panel) {
   const scale = panel.hoverScales.find(({ smallest }) => Math.abs(value) >= smallest) ?? panel.scale;
-  return `${formatNumber(value / scale.factor)} ${scale.unit}`.trim();
+  const unit = scale.unit.startsWith("1/") ? scale.unit.slice(1) : ` ${scale.unit}`;
+  return (formatNumber(value / scale.factor) + unit).trim();
 }
 
 function formatTick(number) {
@@ -94,8 +99,11 @@ function formatTick(number) {
   return number.toLocaleString("en-US", { notation, maximumSignificantDigits: 4 }).replace("K", "k");
 }
 
-function formatTime(time, scale) {
-  return `${(time / scale.factor).toLocaleString("en-US", { maximumSignificantDigits: 10 })} ${scale.unit}`;
+/** Format a time in the figure's unit, with the decimals that tell one pixel from the next. */
+function formatTime(time, figure) {
+  const { factor, unit } = figure.timeScale;
+  const decimals = Math.max(2, Math.ceil(-Math.log10(roundDuration(1, figure) / factor) - 1e-9));
+  return `${(time / factor).toLocaleString("en-US", { maximumFractionDigits: decimals })} ${unit}`;
 }
 
 // Axes
@@ -127,9 +135,9 @@ const AXES = {
     place: (value) => Math.log10(Math.max(value, 1e-30)),
     listTicks(low, high, count) {
       const decades = listDecades(low, high, count);
-      if (decades.length >= 2) return decades;
       const finer = listDecades(low / 10, high, Infinity).flatMap((decade) => [decade, 2 * decade, 5 * decade]);
       const ticks = finer.filter((tick) => tick >= low && tick <= high);
+      if (decades.length >= 2 && ticks.length > count + 1) return decades;
       return ticks.length >= 2 ? ticks : AXES.linear.listTicks(low, high, count);
     },
   },
@@ -183,7 +191,7 @@ function addBar(row, span, figure) {
   const bar = create("div", `tp-bar tp-${span.kind}`);
   bar.style.left = `${left}px`;
   bar.style.width = `${right - left}px`;
-  bar.title = `${span.label}: ${formatTime(span.start, figure.timeScale)}`;
+  bar.title = `${span.label}: ${formatTime(span.start, figure)}`;
   row.append(bar);
   return { bar, left, right };
 }
@@ -209,10 +217,11 @@ function drawNamedSpans(figure) {
     const { bar, left, right } = addBar(figure.rows, span, figure);
     const name = addName(figure.rows, span, figure);
     const needed = name.offsetWidth + 2 * NAME_GAP_PX;
-    // Inside the bar, after it, or before it; or else as far as possible across it.
+    // Inside the bar, after it, from its start on, or before it; or else at the right edge.
     let nameLeft = Math.max(0, width - needed);
     if (needed <= right - left) nameLeft = left;
     else if (right + needed <= width) nameLeft = right;
+    else if (left + needed <= width) nameLeft = left;
     else if (needed <= left) nameLeft = left - needed;
     else if (span.kind === "line") {
       nameLeft = left > width / 2 ? 0 : right;
@@ -238,9 +247,9 @@ function drawTrack(spans, figure) {
   const needed = name.offsetWidth + 2 * NAME_GAP_PX;
   const afterLast = Math.max(0, ...bars.map((bar) => bar.right));
   const beforeFirst = (bars[0]?.left ?? 0) - needed;
-  const isFree = (left) =>
-    left >= 0 && left + needed <= getPlotWidth(figure) && bars.every((bar) => bar.right <= left || left + needed <= bar.left + 0.01);
-  const left = [afterLast, beforeFirst, ...bars.map((bar) => bar.right)].find(isFree);
+  const isInside = (left) => left >= 0 && left + needed <= getPlotWidth(figure);
+  const isFree = (left) => bars.every((bar) => bar.right <= left || left <= bar.left - needed);
+  const left = [afterLast, beforeFirst, ...bars.map((bar) => bar.right)].filter(isInside).find(isFree);
   if (left === undefined) figure.crowdedLabels.add(spans[0].label);
   if (figure.crowdedLabels.has(spans[0].label)) row.classList.add("tp-crowded");
   else name.style.left = `${left + NAME_GAP_PX}px`;
@@ -260,12 +269,17 @@ function drawRows(figure) {
 
 // Panels
 
+/** Return whether the pointer is on the legend's entry of another line of the panel. */
+function isDimmed(line, panel, figure) {
+  return line.label !== figure.highlighted && panel.lines.some((other) => other.label === figure.highlighted);
+}
+
 /** Paint the shaded spans and the lines of instants behind a panel's curves. */
 function paintSpans(chart, figure) {
   const { ctx, bbox } = chart;
   const place = (time) => bbox.left + Math.min(Math.max(0, placeTime(time, figure) * uPlot.pxRatio), bbox.width);
   const spans = figure.spans.filter((span) => isInRange(span, figure));
-  const fills = { "warm-up": fade(readStyle("--soft"), 10), shaded: readStyle("--window") };
+  const fills = { "warm-up": fade(readStyle("--soft"), 10), shaded: fade(readStyle("--window"), 80) };
   ctx.save();
   for (const [kind, fill] of Object.entries(fills)) {
     // One path, so that spans that overlap are not darker.
@@ -292,6 +306,7 @@ function paintMarkers(chart, panel, figure) {
   ctx.setLineDash([]);
   ctx.lineWidth = 1.25 * uPlot.pxRatio;
   for (const line of panel.lines) {
+    if (isDimmed(line, panel, figure)) continue;
     const colour = chooseColour(line);
     line.values.forEach((value, index) => {
       const time = line.times[index];
@@ -326,12 +341,14 @@ function tabulate(line, column, panel) {
   return [times, heights];
 }
 
-/** Return the data, the series and the bands of uPlot for a panel. The first line is drawn last, on top. */
-function listSeries(panel) {
+/** Return the data, the series and the bands of uPlot for a panel. A baseline is drawn behind the other lines. */
+function listSeries(panel, figure) {
   const tables = [];
   const series = [{}];
   const bands = [];
-  for (const line of [...panel.lines].reverse()) {
+  const bandPercent = panel.lines.length > 2 ? 10 : 18;
+  const baselines = panel.lines.filter((line) => line.colour === BASELINE_GREY);
+  for (const line of new Set([...baselines, ...panel.lines])) {
     const colour = chooseColour(line);
     const { width, dash } = measureStroke(line);
     const paths = line.steps ? uPlot.paths.stepped({ align: 1, alignGaps: 0 }) : uPlot.paths.linear();
@@ -341,12 +358,13 @@ function listSeries(panel) {
     };
     if (line.low && line.high) {
       const edges = [line.high, line.low].map((column) => add(column, { stroke: "transparent" }));
-      bands.push({ series: edges, fill: fade(colour, panel.lines.length > 3 ? 10 : 16) });
+      bands.push({ series: edges, fill: () => fade(colour, isDimmed(line, panel, figure) ? 0 : bandPercent) });
     }
     const isArea = panel.lines.length === 1 && !line.low && line.hasStroke && panel.axis !== "log";
     add(line.values, {
-      stroke: line.hasStroke ? colour : "transparent",
-      fill: isArea ? fade(colour, 10) : undefined,
+      stroke: () => (line.hasStroke ? fade(colour, isDimmed(line, panel, figure) ? 15 : 100) : "transparent"),
+      // Nearly opaque, because blue over the amber of a fault would be grey.
+      fill: isArea ? fade(`color-mix(in srgb, ${colour} 18%, ${readStyle("--card")})`, 72) : undefined,
       width,
       dash: dash.map((length) => length * uPlot.pxRatio),
     });
@@ -354,14 +372,23 @@ function listSeries(panel) {
   return { data: uPlot.join(tables, tables.map(() => [0, NULL_EXPAND])), series, bands };
 }
 
+function choosePlotHeight(figure) {
+  const count = figure.panels.length;
+  const room = (FIGURE_PX - figure.rows.offsetHeight - 2 * TIME_AXIS_PX) / count - HEADING_PX - 2 * PADDING_PX;
+  return Math.max(MIN_PLOT_PX, Math.min(Math.round(room), MAX_PLOT_PX[count - 1] ?? MAX_PLOT_PX.at(-1)));
+}
+
 function createChart(panel, figure, parent) {
   const isLast = panel === figure.panels.at(-1);
-  const plotHeight = PLOT_HEIGHTS_PX[figure.panels.length - 1] ?? PLOT_HEIGHTS_PX.at(-1);
+  const plotHeight = choosePlotHeight(figure);
   const axis = AXES[panel.axis];
   const [lowest, high] = panel.limits.map((limit) => limit / panel.scale.factor);
-  const low = panel.axis === "log" ? lowest : Math.min(0, ...panel.lines.map((line) => line.smallest / panel.scale.factor));
-  const ticks = axis.listTicks(low, high, Math.min(6, Math.floor(plotHeight / 17)));
-  const { data, series, bands } = listSeries(panel);
+  const values = panel.lines.flatMap((line) => line.values).filter((value) => value !== null);
+  const low = panel.axis === "log" || values.some((value) => value < 0) ? lowest : 0;
+  const isCount = !panel.scale.unit && values.every(Number.isInteger);
+  const tickCount = Math.min(6, Math.max(4, Math.floor(plotHeight / 22)));
+  const ticks = axis.listTicks(low, high, tickCount).filter((tick) => !isCount || Number.isInteger(tick));
+  const { data, series, bands } = listSeries(panel, figure);
   const axisStyle = {
     font: `11px ${readStyle("font-family")}`,
     stroke: readStyle("--soft"),
@@ -384,7 +411,7 @@ function createChart(panel, figure, parent) {
         size: isLast ? TIME_AXIS_PX : PADDING_PX,
         gap: 7,
         splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 56, figure)),
-        values: (_, times) => times.map((time) => (isLast ? formatTime(time, figure.timeScale) : "")),
+        values: (_, times) => times.map((time) => (isLast ? formatTime(time, figure) : "")),
       },
       { ...axisStyle, size: AXIS_PX, gap: 6, splits: () => ticks.map(axis.place), values: () => ticks.map(formatTick) },
     ],
@@ -403,12 +430,24 @@ function listLabels(panel) {
   return JSON.stringify(panel?.lines.map((line) => [line.label, line.colour, line.dash]));
 }
 
+function createLegendEntry(line, figure) {
+  const entry = createEntry(line, line.label);
+  const highlight = (label) => {
+    figure.highlighted = label;
+    for (const panel of figure.panels) panel.chart.redraw(false);
+  };
+  entry.addEventListener("pointerenter", () => highlight(line.label));
+  entry.addEventListener("pointerleave", () => highlight(null));
+  return entry;
+}
+
 function drawPanel(panel, index, figure) {
   const unit = create("span", "tp-unit", panel.scale.unit ? ` (${panel.scale.unit})` : "");
   const legend = create("div", "tp-legend");
   const isExplained = panel.lines.length === 1 || listLabels(panel) === listLabels(figure.panels[index - 1]);
-  if (!isExplained) legend.append(...panel.lines.map((line) => createEntry(line, line.label)));
-  const element = create("div", "tp-panel", create("div", "tp-heading", create("div", "tp-title", panel.label, unit), legend));
+  if (!isExplained) legend.append(...panel.lines.map((line) => createLegendEntry(line, figure)));
+  const title = create("div", "tp-title", panel.label, unit);
+  const element = create("div", "tp-panel", create("div", "tp-heading", title, legend));
   element.dataset.panel = panel.name;
   figure.body.append(element);
   panel.chart?.destroy();
@@ -471,8 +510,8 @@ function findPoint(line, time) {
   const before = times.findLastIndex((other) => other <= time);
   if (line.steps) return time > times.at(-1) ? -1 : before;
   // A point in the middle of a window stands for half a window beyond each end of the line.
-  if (before < 0) return times[0] - time <= (times[1] - times[0]) / 2 ? 0 : -1;
-  if (before === times.length - 1) return time - times[before] <= (times[before] - (times[before - 1] ?? 0)) / 2 ? before : -1;
+  if (before < 0) return times[0] - time <= ((times[1] ?? Infinity) - times[0]) / 2 ? 0 : -1;
+  if (before === times.length - 1) return time - times.at(-1) <= (times.at(-1) - (times.at(-2) ?? 0)) / 2 ? before : -1;
   return time - times[before] <= times[before + 1] - time ? before : before + 1;
 }
 
@@ -495,8 +534,8 @@ function markTime(time, panel, figure) {
   }
 }
 
-/** Return a line's value at a time, with its band. */
-function createReading(line, time, panel) {
+/** Return a line's value at a time, with its band, and with the time of its point if that is another. */
+function createReading(line, time, panel, figure) {
   const index = findPoint(line, time);
   const value = line.values[index];
   if (value == null) return create("div", "tp-reading tp-remark", "no value");
@@ -507,24 +546,30 @@ function createReading(line, time, panel) {
   if (low != null && high != null && low < high) {
     reading.append(create("span", "tp-remark", ` (${formatValue(low, panel)} to ${formatValue(high, panel)})`));
   }
+  const pointTime = formatTime(line.times[index], figure);
+  if (!line.steps && pointTime !== formatTime(time, figure)) reading.append(create("span", "tp-remark", ` at ${pointTime}`));
   return reading;
 }
 
 function fillTooltip(time, hovered, figure) {
   const { tooltip } = figure;
-  tooltip.append(create("div", "tp-time", formatTime(time, figure.timeScale)));
+  tooltip.append(create("div", "tp-time", formatTime(time, figure)));
   const reach = roundDuration(1, figure);
   const active = figure.spans.filter((span) => span.start - reach < time && time < span.end + reach);
+  active.sort((first, second) => (first.kind === "strip") - (second.kind === "strip"));
   for (const span of [...new Map(active.map((span) => [span.label, span])).values()].slice(0, MAX_TOOLTIP_SPANS)) {
     tooltip.append(create("div", `tp-active tp-${span.kind}`, span.label));
   }
   const lineCount = figure.panels.flatMap((panel) => panel.lines).length;
   for (const panel of lineCount > MAX_TOOLTIP_LINES ? [hovered] : figure.panels) {
-    tooltip.append(create("div", "tp-group", panel.label));
+    const isSingle = panel.lines.length === 1;
+    if (!isSingle) tooltip.append(create("div", "tp-group", panel.label));
     for (const line of panel.lines) {
-      const reading = createReading(line, time, panel);
+      const reading = createReading(line, time, panel, figure);
       Object.assign(reading.dataset, { panel: panel.name, series: line.label });
-      tooltip.append(createEntry(line, line.label), reading);
+      const entry = createEntry(line, isSingle ? panel.label : line.label);
+      for (const cell of [entry, reading]) cell.classList.toggle("tp-single", isSingle);
+      tooltip.append(entry, reading);
     }
   }
 }
@@ -540,13 +585,22 @@ function moveTooltip(event, figure) {
   tooltip.style.top = `${Math.max(0, top)}px`;
 }
 
+/** Return the time of the point nearest to the pointer, or a round time if the panel has steps or no point there. */
+function findPointedTime(event, panel, figure) {
+  const pointed = panel.chart.posToVal(event.clientX - panel.chart.over.getBoundingClientRect().left, "x");
+  const [start, end] = getRange(figure);
+  const times = panel.lines.map((line) => line.times[findPoint(line, pointed)]).filter((time) => time >= start && time <= end);
+  if (times.length && !panel.lines.some((line) => line.steps)) {
+    return times.sort((first, second) => Math.abs(first - pointed) - Math.abs(second - pointed))[0];
+  }
+  const step = roundDuration(1, figure);
+  return Number((Math.round(pointed / step) * step).toPrecision(11));
+}
+
 function hover(event, hovered, hoveredFigure) {
   clearCursor();
   if (event.buttons && event.pointerType === "mouse") return;
-  // The time is rounded before the values are looked up, so that they are those of the time that is shown.
-  const step = roundDuration(1, hoveredFigure);
-  const pointed = hovered.chart.posToVal(event.clientX - hovered.chart.over.getBoundingClientRect().left, "x");
-  const time = Number((Math.round(pointed / step) * step).toPrecision(11));
+  const time = findPointedTime(event, hovered, hoveredFigure);
   for (const figure of listDrawnFigures()) {
     const [start, end] = getRange(figure);
     if (time < start || time > end) continue;
@@ -567,10 +621,8 @@ function clearCursor() {
 
 function readFigure(element) {
   const figure = JSON.parse(element.querySelector("script").textContent);
-  for (const line of figure.panels.flatMap((panel) => panel.lines)) {
-    line.bounds = new Set(line.bounds);
-    line.smallest = line.values.reduce((smallest, value) => Math.min(smallest, value ?? 0), 0);
-  }
+  for (const line of figure.panels.flatMap((panel) => panel.lines)) line.bounds = new Set(line.bounds);
+  figure.highlighted = null; // The label of the legend's entry under the pointer.
   figure.element = element;
   figure.width = 0;
   figure.rows = create("div", "tp-rows");
