@@ -2,10 +2,11 @@
 // All plots of the page share one cursor and one zoom. Times are in seconds, and values in base units.
 // Labels come from the user's scenario, so they reach the page only as text nodes.
 
-const AXIS_PX = 44; // Left of the plots, for the labels of the y axis.
-const EDGE_PX = 16; // Right of the plots, for half of the last time label.
+const AXIS_PX = 50; // Left of the plots, for the labels of the y axis.
+const EDGE_PX = 22; // Right of the plots, for half of the last time label.
 const TIME_AXIS_PX = 24;
 const PADDING_PX = 7; // Above and below a plot, for half of a label of the y axis.
+const CHARACTER_PX = 6.2; // In a label of an axis, on average.
 const NAME_GAP_PX = 6; // Between a bar and its name.
 const HEADING_PX = 20;
 const FIGURE_PX = 560; // The panels shrink to keep a figure this high, so that the main one fits the first screen.
@@ -94,7 +95,14 @@ function formatValue(value, panel) {
   return (formatNumber(value / scale.factor) + unit).trim();
 }
 
-function formatTick(number) {
+/** Return whether each tick has its own unit, such as 1 ms and 1 s on one logarithmic axis. */
+function hasUnitsOnTicks(panel) {
+  return panel.axis === "log" && panel.hoverScales.length > 0;
+}
+
+/** Format a tick, which is given in the axis's unit. */
+function formatTick(number, panel) {
+  if (hasUnitsOnTicks(panel)) return formatValue(Number((number * panel.scale.factor).toPrecision(9)), panel);
   const notation = Math.abs(number) >= 10000 ? "compact" : "standard";
   return number.toLocaleString("en-US", { notation, maximumSignificantDigits: 4 }).replace("K", "k");
 }
@@ -174,6 +182,13 @@ function roundDuration(pixels, figure) {
   const [start, end] = getRange(figure);
   const { factor } = figure.timeScale;
   return factor * roundStep((((end - start) / factor) * pixels) / getPlotWidth(figure));
+}
+
+/** Return the label of a tick of the time axis, or none if the edge of the figure would cut it. */
+function labelTime(time, figure) {
+  const label = formatTime(time, figure);
+  const room = getPlotWidth(figure) + EDGE_PX - placeTime(time, figure);
+  return (label.length * CHARACTER_PX) / 2 <= room ? label : "";
 }
 
 function isInRange(span, figure) {
@@ -325,7 +340,7 @@ function paintMarkers(chart, panel, figure) {
   ctx.restore();
 }
 
-/** Return the table of uPlot for one column of a line. A step before a gap needs a point at its end. */
+/** Return the table of uPlot for one column of a line. A step has a point at each of its ends. */
 function tabulate(line, column, panel) {
   const times = [];
   const heights = [];
@@ -335,7 +350,7 @@ function tabulate(line, column, panel) {
     heights.push(placeValue(value, panel));
   };
   column.forEach((value, index) => {
-    if (line.steps && value === null && column[index - 1] != null) add(line.times[index], column[index - 1]);
+    if (line.steps && index > 0) add(line.times[index], column[index - 1]);
     add(line.times[index], value);
   });
   return [times, heights];
@@ -351,10 +366,9 @@ function listSeries(panel, figure) {
   for (const line of new Set([...baselines, ...panel.lines])) {
     const colour = chooseColour(line);
     const { width, dash } = measureStroke(line);
-    const paths = line.steps ? uPlot.paths.stepped({ align: 1, alignGaps: 0 }) : uPlot.paths.linear();
     const add = (column, style) => {
       tables.push(tabulate(line, column, panel));
-      return series.push({ paths, points: { show: false }, ...style }) - 1;
+      return series.push({ points: { show: false }, ...style }) - 1;
     };
     if (line.low && line.high) {
       const edges = [line.high, line.low].map((column) => add(column, { stroke: "transparent" }));
@@ -364,7 +378,7 @@ function listSeries(panel, figure) {
     add(line.values, {
       stroke: () => (line.hasStroke ? fade(colour, isDimmed(line, panel, figure) ? 15 : 100) : "transparent"),
       // Nearly opaque, because blue over the amber of a fault would be grey.
-      fill: isArea ? fade(`color-mix(in srgb, ${colour} 18%, ${readStyle("--card")})`, 72) : undefined,
+      fill: isArea ? fade(`color-mix(in srgb, ${colour} 18%, ${readStyle("--card")})`, 62) : undefined,
       width,
       dash: dash.map((length) => length * uPlot.pxRatio),
     });
@@ -410,10 +424,16 @@ function createChart(panel, figure, parent) {
         ...axisStyle,
         size: isLast ? TIME_AXIS_PX : PADDING_PX,
         gap: 7,
-        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 56, figure)),
-        values: (_, times) => times.map((time) => (isLast ? formatTime(time, figure) : "")),
+        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 60, figure)),
+        values: (_, times) => times.map((time) => (isLast ? labelTime(time, figure) : "")),
       },
-      { ...axisStyle, size: AXIS_PX, gap: 6, splits: () => ticks.map(axis.place), values: () => ticks.map(formatTick) },
+      {
+        ...axisStyle,
+        size: AXIS_PX,
+        gap: 6,
+        splits: () => ticks.map(axis.place),
+        values: () => ticks.map((tick) => formatTick(tick, panel)),
+      },
     ],
     series,
     bands,
@@ -442,7 +462,8 @@ function createLegendEntry(line, figure) {
 }
 
 function drawPanel(panel, index, figure) {
-  const unit = create("span", "tp-unit", panel.scale.unit ? ` (${panel.scale.unit})` : "");
+  const remarks = [hasUnitsOnTicks(panel) ? "" : panel.scale.unit, panel.axis === "linear" ? "" : "log scale"].filter(Boolean);
+  const unit = create("span", "tp-unit", remarks.length ? ` (${remarks.join(", ")})` : "");
   const legend = create("div", "tp-legend");
   const isExplained = panel.lines.length === 1 || listLabels(panel) === listLabels(figure.panels[index - 1]);
   if (!isExplained) legend.append(...panel.lines.map((line) => createLegendEntry(line, figure)));
