@@ -63,7 +63,7 @@ function fade(colour, percent) {
 }
 
 function measureStroke(line) {
-  const width = Math.max(1.25, 1.5 * line.width);
+  const width = Math.max(1.25, 1.6 * line.width);
   return { width, dash: line.dash.map((length) => length * width) };
 }
 
@@ -374,11 +374,8 @@ function listSeries(panel, figure) {
       const edges = [line.high, line.low].map((column) => add(column, { stroke: "transparent" }));
       bands.push({ series: edges, fill: () => fade(colour, isDimmed(line, panel, figure) ? 0 : bandPercent) });
     }
-    const isArea = panel.lines.length === 1 && !line.low && line.hasStroke && panel.axis !== "log";
     add(line.values, {
       stroke: () => (line.hasStroke ? fade(colour, isDimmed(line, panel, figure) ? 15 : 100) : "transparent"),
-      // Nearly opaque, because blue over the amber of a fault would be grey.
-      fill: isArea ? fade(`color-mix(in srgb, ${colour} 18%, ${readStyle("--card")})`, 62) : undefined,
       width,
       dash: dash.map((length) => length * uPlot.pxRatio),
     });
@@ -462,7 +459,8 @@ function createLegendEntry(line, figure) {
 }
 
 function drawPanel(panel, index, figure) {
-  const remarks = [hasUnitsOnTicks(panel) ? "" : panel.scale.unit, panel.axis === "linear" ? "" : "log scale"].filter(Boolean);
+  const unitName = hasUnitsOnTicks(panel) ? "" : panel.scale.unit.replace(/^1\/s$/, "per second");
+  const remarks = [unitName, panel.axis === "linear" ? "" : "log scale"].filter(Boolean);
   const unit = create("span", "tp-unit", remarks.length ? ` (${remarks.join(", ")})` : "");
   const legend = create("div", "tp-legend");
   const isExplained = panel.lines.length === 1 || listLabels(panel) === listLabels(figure.panels[index - 1]);
@@ -493,6 +491,7 @@ function drawFigure(figure) {
   if (getPlotWidth(figure) <= 0) return;
   figure.namedRowCount = 0;
   figure.crowdedLabels = new Set();
+  figure.highlighted = null; // The label of the legend's entry under the pointer.
   figure.body.replaceChildren(figure.rows);
   drawRows(figure);
   figure.panels.forEach((panel, index) => drawPanel(panel, index, figure));
@@ -568,7 +567,8 @@ function createReading(line, time, panel, figure) {
     reading.append(create("span", "tp-remark", ` (${formatValue(low, panel)} to ${formatValue(high, panel)})`));
   }
   const pointTime = formatTime(line.times[index], figure);
-  if (!line.steps && pointTime !== formatTime(time, figure)) reading.append(create("span", "tp-remark", ` at ${pointTime}`));
+  const isElsewhere = !line.steps && pointTime !== formatTime(time, figure);
+  if (isElsewhere) reading.append(create("span", "tp-remark", ` at ${pointTime}`));
   return reading;
 }
 
@@ -610,7 +610,8 @@ function moveTooltip(event, figure) {
 function findPointedTime(event, panel, figure) {
   const pointed = panel.chart.posToVal(event.clientX - panel.chart.over.getBoundingClientRect().left, "x");
   const [start, end] = getRange(figure);
-  const times = panel.lines.map((line) => line.times[findPoint(line, pointed)]).filter((time) => time >= start && time <= end);
+  const nearest = panel.lines.map((line) => line.times[findPoint(line, pointed)]);
+  const times = nearest.filter((time) => time >= start && time <= end);
   if (times.length && !panel.lines.some((line) => line.steps)) {
     return times.sort((first, second) => Math.abs(first - pointed) - Math.abs(second - pointed))[0];
   }
@@ -643,7 +644,6 @@ function clearCursor() {
 function readFigure(element) {
   const figure = JSON.parse(element.querySelector("script").textContent);
   for (const line of figure.panels.flatMap((panel) => panel.lines)) line.bounds = new Set(line.bounds);
-  figure.highlighted = null; // The label of the legend's entry under the pointer.
   figure.element = element;
   figure.width = 0;
   figure.rows = create("div", "tp-rows");
