@@ -305,7 +305,7 @@ function paintSpans(chart, figure) {
     ctx.fillStyle = fill;
     ctx.fill();
   }
-  ctx.fillStyle = fade(readStyle("--bad"), 70);
+  ctx.fillStyle = fade(readStyle("--ink"), 55);
   for (const span of spans.filter((span) => span.kind === "line")) {
     ctx.fillRect(Math.round(place(span.start)), bbox.top, uPlot.pxRatio, bbox.height);
   }
@@ -421,7 +421,7 @@ function createChart(panel, figure, parent) {
         ...axisStyle,
         size: isLast ? TIME_AXIS_PX : PADDING_PX,
         gap: 7,
-        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 60, figure)),
+        splits: () => listMultiples(...getRange(figure), roundDuration(zoom ? 80 : 54, figure)),
         values: (_, times) => times.map((time) => (isLast ? labelTime(time, figure) : "")),
       },
       {
