@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum
 from types import MappingProxyType
@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Literal
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 
 if TYPE_CHECKING:
+    from feitian_sim.report.data.cluster_snapshot import ClusterSnapshot
     from feitian_sim.report.figures.drawing.gallery import Gallery
 
 
@@ -76,6 +77,8 @@ class Row:
     cells: Sequence[str | Cell]
     #: The names of the values that it states.
     metrics: Sequence[str] = ()
+    #: On the page: the length of a bar at the end of the row, from 0 to 1.
+    bar_ratio: float | None = None
 
     def list_cells(self) -> list[Cell]:
         """Return every cell as a :class:`Cell`."""
@@ -109,6 +112,10 @@ class Table:
     is_continuation: bool = False
     #: Whether the screen splits a wide table into parts rather than wrap its first column.
     has_whole_labels: bool = False
+    #: Whether the page has it beside the main figure, as it has the tables of the summary.
+    is_beside_figure: bool = False
+    #: The table that this one abridges for the screen. The page and a notebook show that table instead.
+    unabridged: Table | None = None
 
     @property
     def value_rows(self) -> list[Row]:
@@ -135,6 +142,18 @@ class Listing:
 Section = Text | Table | Listing
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Tile:
+    """A main value of a run, which the page shows in large type."""
+
+    #: The title of the neighbouring tiles that belong together, such as ``Pangu (storage)``.
+    group: str
+    label: str
+    value: Cell
+    #: Small print below the value.
+    note: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Link:
     """A line at the end of the screen. ``{directory}`` in ``target`` stands for the results folder."""
@@ -152,6 +171,19 @@ class Report:
     conditions: str = ""
     question: str = ""
     sections: Sequence[Section]
+    #: For the header of the page: the disks and the design of the storage, such as ``40 disks of 3 GB, 3 replicas``.
+    storage: str = ""
+    #: For the top of the page: a phrase if all expectations passed, and a sentence for each one that did not.
+    success: str = ""
+    failures: Sequence[str] = ()
+    #: On the page, these replace the tables of the summary.
+    tiles: Sequence[Tile] = ()
+    #: Reads the state of the machines, for the page.
+    read_cluster: Callable[[], ClusterSnapshot | None] | None = None
+    #: How many figures come before the tables on the page.
+    lead_figure_count: int = 0
+    #: The names of the figures under each heading, by which the page folds them. Other figures are not folded.
+    group_figures: Callable[[], Mapping[str, Sequence[str]]] = dict
     #: Draws the figures, the main one first, at a width in inches or else their own. Only this imports matplotlib.
     draw: Callable[[float | None], Gallery] | None = None
     #: How many figures are also written as PNG by default; None for all.

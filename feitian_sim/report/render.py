@@ -7,6 +7,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.confinement import write_file
+from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.experiments.studies.run import Run
 from feitian_sim.report.build import build_report
 from feitian_sim.report.console.page import write_default_page
@@ -39,7 +40,8 @@ def report(folder: str | Path, formats: Sequence[str] | None = None) -> list[Pat
         if kind_of(folder) is Run:
             paths += write_default_page(folder)
     finally:
-        paths.append(write_file(folder, PAGE_FILE, format_page(content, gallery)))
+        page = format_page(content, gallery, has_console=(folder / CONSOLE_FILE).is_file())
+        paths.append(write_file(folder, PAGE_FILE, page))
     return paths
 
 

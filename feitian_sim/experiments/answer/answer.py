@@ -18,7 +18,7 @@ from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, with
 from feitian_sim.experiments.answer.notes import list_load_values
 from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
-from feitian_sim.experiments.answer.text import describe_cluster
+from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
@@ -54,6 +54,8 @@ class Answer:
     summary: tuple[SummaryValue, ...] = ()
     #: The size of the cluster, such as ``5 racks x 4 machines``.
     cluster: str = ""
+    #: The disks, the redundancy and the placement policy, as phrases; none without Pangu.
+    storage: tuple[str, ...] = ()
     is_batched: bool = False
     #: The names of the workloads whose counts are estimated from a sample of their requests.
     sampled_loads: tuple[str, ...] = ()
@@ -140,6 +142,7 @@ def answer_of(
         loads=loads,
         summary=tuple(entry for entry in summary if not find_shortfall(shortfalls, entry.name)),
         cluster=describe_cluster(scenario.cluster),
+        storage=describe_storage(scenario),
         is_batched=bool(list_batched(scenario)),
         sampled_loads=list_sampled_loads(tables, values),
         fill_ratio=values.get(_FILL),

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import PurePath
+
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.measures.incident import Effect, Timeline
 from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _UNAVAILABLE = (Effect.LEADERLESS, Effect.OUTAGE)
@@ -48,6 +51,18 @@ def describe_cluster(cluster: ClusterConfig) -> str:
     else:
         size = f"{counted(cluster.server_count, 'machine')} in {racks}"
     return f"{size} in {counted(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size
+
+
+def describe_storage(scenario: Scenario) -> tuple[str, ...]:
+    """Return phrases for the disks, the redundancy and the placement policy; none if the scenario has no Pangu."""
+    pangu = scenario.pangu
+    if pangu is None:
+        return ()
+    cluster = scenario.cluster
+    disks = f"{counted(cluster.disk_count, 'disk')} ({format_quantity(cluster.capacity_bytes, 'B')} in total)"
+    redundancy = counted(pangu.replicas, "replica") if pangu.code is None else f"erasure code {pangu.scheme.name}"
+    policy = pangu.placement if isinstance(pangu.placement, str) else pangu.placement.get("kind", "pangu")
+    return disks, redundancy, f"placement policy {PurePath(policy).name}"
 
 
 def label_phases(timeline: Timeline) -> list[str]:

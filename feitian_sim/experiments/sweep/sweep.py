@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.answer.simulated_share import describe_model
-from feitian_sim.experiments.answer.text import describe_cluster
+from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest
 from feitian_sim.experiments.results.statistics import over_runs
@@ -206,6 +206,12 @@ def _describe_measurements(measurements: Measurements, label: str) -> list[dict[
     ]
 
 
+def _list_shared_storage(study: Study) -> list[str]:
+    """Return the disks, the redundancy and the placement policy, each if all variants have the same."""
+    variants = [describe_storage(variant.scenario) for variant in study.variants.values()]
+    return [texts[0] for texts in zip(*variants, strict=False) if len(set(texts)) == 1]
+
+
 def _list_shared_settings(study: Study) -> list[str]:
     """Return the size of the cluster, the duration, the seed and the model, each if all variants have the same."""
     variants = [
@@ -237,6 +243,7 @@ def _summary(
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
         "shared_settings": _list_shared_settings(study),
+        "shared_storage": _list_shared_storage(study),
         "rows": [asdict(row) for row in rows],
         "variants": [{"label": point.label, "axes": dict(point.values)} for point in study.points],
         "sharing_layout": [point.label for point, variant in study.variants.items() if variant.scenario.shares_layout],

@@ -16,7 +16,7 @@ from feitian_sim.report.commands import sweep
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, read_comparison_table
 from feitian_sim.report.model import Cell, Heading, Mark, Priority, Report, Row, Section, Table, Text
-from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, tabulate_variants
+from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, list_failures, tabulate_variants
 
 #: Under conditions: the values by variant, and the recovery.
 _MAIN_FIGURES = 2
@@ -34,6 +34,8 @@ def build_report(folder: Path) -> Report:
         describe_comparison(document),
         title=summary["scenario"],
         conditions=sweep.describe_study("comparison", summary),
+        storage=sweep.describe_shared_storage(summary),
+        lead_figure_count=sweep.LEAD_FIGURE_COUNT,
         draw=partial(sweep.draw_figures, "compare", folder),
         png_count=_MAIN_FIGURES if document["conditions"] else None,
     )
@@ -43,10 +45,12 @@ def describe_comparison(document: Part) -> Report:
     """Return a report without figures, from the content of comparison.json."""
     tables = []
     main: list[Section] = []
+    failures = []
     for group in list_groups(document):
         table = read_comparison_table(document, dict(zip(list_columns(document), group.labels, strict=True)))
         tables.append(table)
         title = f"Condition: {group.title}" if group.title else ""
+        failures += [f"{title}. {failure}" if title else failure for failure in list_failures(table)]
         main += tabulate_variants(table, title=title, outcomes=list(_list_outcomes(document, group)))
     legend = explain_marks(tables, baseline=document["names"].get(document["baseline"], document["baseline"]))
     consequences = [
@@ -75,7 +79,7 @@ def describe_comparison(document: Part) -> Report:
             priority=Priority.APPENDIX,
         ),
     ]
-    return Report(title="comparison", question=document["question"], sections=sections)
+    return Report(title="comparison", question=document["question"], sections=sections, failures=failures)
 
 
 def _get_name(document: Part, label: str) -> str:

@@ -8,30 +8,47 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.experiments.answer.text import get_system_title
 from feitian_sim.experiments.results.job_times import measure_job_times
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.report.data.cluster_snapshot import read_worst_moment
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.model import Link, Report, Section, Text
 from feitian_sim.report.sections.details import describe_details
-from feitian_sim.report.sections.expectations import describe_violation, tabulate_expectations
+from feitian_sim.report.sections.expectations import (
+    describe_success,
+    describe_violation,
+    list_failures,
+    tabulate_expectations,
+)
 from feitian_sim.report.sections.jobs import describe_jobs
 from feitian_sim.report.sections.queries import describe_query, list_query_files
-from feitian_sim.report.sections.summary import describe_conditions, tabulate_summary
+from feitian_sim.report.sections.summary import describe_conditions, list_summary_tiles, tabulate_summary
 from feitian_sim.report.sections.timeline import tabulate_other_decisions, tabulate_timeline
 from feitian_sim.report.sections.utilisation import describe_utilisation
 from feitian_sim.report.sections.warnings import list_warnings
-from feitian_sim.report.sections.workloads import describe_workloads, get_detail_priority, tabulate_phases
+from feitian_sim.report.sections.workloads import (
+    describe_workloads,
+    get_detail_priority,
+    list_workload_tiles,
+    tabulate_phases,
+)
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
 
 #: A run can have twenty figures, and each format draws a figure again.
 _PNG_COUNT = 3
+#: The headings of the figures that are not about one system.
+_SUBJECT_TITLES = MappingProxyType(
+    {"loads": "Workloads", "workloads": "Workloads", "show": "Metrics named in show", "plugin": "Metrics of plug-ins"}
+)
 
 
 def build_report(folder: Path) -> Report:
@@ -49,16 +66,25 @@ def build_report(folder: Path) -> Report:
     diagnostics: list[Diagnostic] = []
     if results.interrupted:
         diagnostics.append(create_warning("interrupted", "the study was interrupted: only the finished runs are here"))
+    tiles = list_summary_tiles(data)
     if results.run_folders:
         run = results.tables(0)
         scope = " in run 0" if results.runs > 1 else ""
         sections += _describe_first_run(data, results, run, scope)
+        tiles += list_workload_tiles(data.answer, scope)
         diagnostics += list_warnings(data.answer, run, results.metrics, scope)
     return Report(
         title=data.name,
         conditions=describe_conditions(data.answer, seed=data.seed, run_count=results.runs),
         question=data.answer.question,
         sections=sections,
+        storage=", ".join(data.answer.storage),
+        success="" if results.violation else describe_success(data.expectations),
+        failures=[] if results.violation else list_failures(data.expectations),
+        tiles=tiles,
+        read_cluster=partial(read_worst_moment, folder) if results.run_folders else None,
+        lead_figure_count=1,
+        group_figures=_group_figures,
         draw=partial(_draw, data),
         png_count=_PNG_COUNT,
         links=list(_list_links(data, results)),
@@ -100,6 +126,15 @@ def _list_links(data: RunData, results: Results) -> Iterator[Link]:
         yield Link("Explain", "feitian why {directory}")
     else:
         yield Link("Explore", "feitian explore {directory}")
+
+
+def _group_figures() -> dict[str, list[str]]:
+    from feitian_sim.report.figures.run import SUBJECTS
+
+    groups: dict[str, list[str]] = {}
+    for subject, names in SUBJECTS.items():
+        groups.setdefault(_SUBJECT_TITLES.get(subject) or get_system_title(subject), []).extend(names)
+    return groups
 
 
 def _draw(data: RunData, width_in: float | None) -> Gallery:

@@ -12,10 +12,13 @@ from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, read_sweep_table
 from feitian_sim.report.model import Report, Text
-from feitian_sim.report.sections.variants import explain_marks, tabulate_intervals, tabulate_variants
+from feitian_sim.report.sections.variants import explain_marks, list_failures, tabulate_intervals, tabulate_variants
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
+
+#: The figure that answers, and the first figure over time.
+LEAD_FIGURE_COUNT = 2
 
 
 def build_report(folder: Path) -> Report:
@@ -35,6 +38,9 @@ def build_report(folder: Path) -> Report:
             Text(title="How it was simulated", sentences=_describe_method(summary)),
             tabulate_intervals(table),
         ],
+        storage=describe_shared_storage(summary),
+        failures=list_failures(table),
+        lead_figure_count=LEAD_FIGURE_COUNT,
         draw=partial(draw_figures, "sweep", folder),
     )
 
@@ -44,6 +50,11 @@ def describe_study(noun: str, summary: Part) -> str:
     size = f"{noun} of {counted(len(summary['variants']), 'variant')}"
     runs = f"{counted(summary['runs'], 'run')} of each"
     return ", ".join((size, runs, *summary["shared_settings"]))
+
+
+def describe_shared_storage(summary: Part) -> str:
+    """Return what all variants of a study with this summary.json have in common in their storage."""
+    return ", ".join(summary.get("shared_storage", ()))
 
 
 def read_finished(folder: Path, name: str) -> dict[str, Any]:

@@ -77,13 +77,14 @@ def write_default_page(folder: Path) -> list[Path]:
 def html(found: dict[str, Any] | None) -> str:
     """Return the HTML with styles, scripts and data inlined. If ``found`` is None, the page fetches its data."""
     static = files(__package__) / "static"
+    theme = files("feitian_sim.report.formats") / "templates" / "theme.css"
 
     def joined(*names: str) -> str:
         return "\n".join(static.joinpath(name).read_text(encoding="utf-8") for name in names)
 
     licence = f"/* uPlot\n{joined('uplot/LICENSE')}*/\n"
     parts = {
-        "style": joined("uplot/uPlot.min.css", "console.css"),
+        "style": theme.read_text(encoding="utf-8") + joined("uplot/uPlot.min.css", "console.css"),
         "library": licence + joined("uplot/uPlot.iife.min.js"),
         "script": joined(*(f"{name}.js" for name in _SCRIPTS)),
         # Escape "<", so that no text of a run can close the enclosing element.

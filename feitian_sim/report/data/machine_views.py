@@ -46,7 +46,7 @@ STATES = (
     Category("down", "red", "✕"),
     Category("out of service", "empty", "–"),
 )
-_UNDER_FAULT, _DISK_FAILED, _CUT_OFF, _DOWN, _OFF = range(1, len(STATES))
+_UNDER_FAULT, _DISK_FAILED, _CUT_OFF, DOWN, OFF = range(1, len(STATES))
 #: Faults whose effect is reported by the hardware's own facts.
 _REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "zone-loss", "disk-fail", "switch-loss")
 _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
@@ -119,8 +119,8 @@ def states(run: StoredRun) -> Changes:
 
 def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]:
     for state, column, started, ended in (
-        (_DOWN, "machine", "hardware.machine_crashed", "hardware.machine_restarted"),
-        (_OFF, "machine", "hardware.machine_switched_off", "hardware.machine_switched_on"),
+        (DOWN, "machine", "hardware.machine_crashed", "hardware.machine_restarted"),
+        (OFF, "machine", "hardware.machine_switched_off", "hardware.machine_switched_on"),
         (_DISK_FAILED, "disk", "hardware.disk_failed", "hardware.disk_replaced"),
         (_CUT_OFF, "switch", "hardware.switch_lost", "hardware.switch_restored"),
     ):

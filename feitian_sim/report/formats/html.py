@@ -1,48 +1,113 @@
 """Builds the HTML report of a result: one self-contained file that opens offline and can be printed.
 
-Figures are the same SVG as in ``figures/``, inlined with unique ids. The page loads no external resource. All its content
-comes from the results folder, so the page and the tables cannot differ.
+Figures over time are interactive; the others are the SVG of ``figures/``, inlined with unique ids. The page loads no
+external resource. All its content comes from the results folder, so the page and the tables cannot differ.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass, replace
 from html import escape
+from itertools import groupby
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 
+from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.report.build import attach_diagnostics
-from feitian_sim.report.model import Priority, Report, Text
+from feitian_sim.report.formats.rack_grid import lay_out_racks
+from feitian_sim.report.formats.time_plots import format_time_plot, format_time_plot_assets
+from feitian_sim.report.model import Priority, Report, Row, Section, Table, Text
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.builder import Drawing
     from feitian_sim.report.figures.drawing.gallery import Gallery
 
 PAGE_FILE = "report.html"
-#: A figure that is wider than this, in inches, has a row of the page to itself.
-_WIDE_IN = 5.25
-#: These stand beside the tables, or below them if the first is wide.
-_MAIN_FIGURES = 2
+#: The scale of every image, so that all have one size of text: 6.8 pt become 10.4 px.
+_PIXELS_PER_INCH = 110
+#: The width of a leading image, which then fills 60 % of a page of 1,400 px.
+_LEAD_WIDTH_IN = 7.0
+_LEAD_MIN_HEIGHT_IN = 3.2
+#: The characters of values that fit beside the labels of a table, in a window of 1,000 px.
+_MAX_VALUE_CHARACTERS = 90
+_COLUMN_GAP_CHARACTERS = 3
+#: A cell may break such a word anywhere.
+_LONG_WORD = re.compile(r"\S{20}")
 
 
-def format_page(report: Report, gallery: Gallery) -> str:
-    """Return the content of report.html, which starts with the answer and the main figure."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Figure:
+    name: str
+    title: str
+    caption: str
+    element: Markup
+    #: The width of an image; None for an interactive plot, which fills its card.
+    width_px: int | None
+
+
+def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) -> str:
+    """Return the content of report.html. With ``has_console`` it links to the console in the same folder."""
+    shown = list_unabridged(report)
+    answers = [section for section in shown if isinstance(section, Text) and section.is_summary]
+    replaced_by_tiles = report.summary if report.tiles else []
+    cards = _group_into_cards([section for section in shown if section not in (*answers, *replaced_by_tiles)])
+    side_cards = [card for card in cards if report.lead_figure_count and _is_beside_figure(card[0])]
+    lead_figures = [_describe_figure(each, is_lead=True) for each in gallery.drawings[: report.lead_figure_count]]
+    figures = {each.name: _describe_figure(each) for each in gallery.drawings[report.lead_figure_count :]}
+    folded_figures = {
+        title: [figures.pop(name) for name in names if name in figures] for title, names in report.group_figures().items()
+    }
     sections = report.select(Priority.APPENDIX)
-    answer_texts = [section for section in report.summary if isinstance(section, Text)]
-    figures = [_describe_figure(drawing) for drawing in gallery.drawings]
+    cluster = report.read_cluster() if report.read_cluster else None
+    has_time_plots = any(drawing.time_plot for drawing in gallery.drawings)
     return fill_template(
         "page.html.j2",
         report=report,
         diagnostics=attach_diagnostics(report, sections),
-        answer_texts=answer_texts,
-        main_figures=figures[:_MAIN_FIGURES],
-        open_sections=[section for section in report.select(Priority.SHOWN) if section not in answer_texts],
-        figures=figures[_MAIN_FIGURES:],
+        answers=answers,
+        tile_groups=[list(tiles) for _, tiles in groupby(report.tiles, key=attrgetter("group"))],
+        lead_figures=lead_figures,
+        grid=lay_out_racks(cluster) if cluster else None,
+        console_file=CONSOLE_FILE if has_console else "",
+        side_cards=side_cards,
+        cards=[card for card in cards if card not in side_cards],
+        open_figures=list(figures.values()),
+        folded_figures={title: members for title, members in folded_figures.items() if members},
         omitted=gallery.omitted,
-        folded_sections=[section for section in sections if section.priority >= Priority.DETAIL],
+        folded_sections=[each for each in sections if each.priority >= Priority.DETAIL and each not in shown],
+        time_plot_assets=format_time_plot_assets() if has_time_plots else "",
     )
+
+
+def list_unabridged(report: Report) -> list[Section]:
+    """Return the sections of the screen, with the whole table in place of each abridged one."""
+    return [
+        section.unabridged if isinstance(section, Table) and section.unabridged else section
+        for section in report.select(Priority.SHOWN)
+    ]
+
+
+def split_columns(table: Table) -> list[Table]:
+    """Return a table of variants or designs in blocks that fit a page, each with the labels. Others stay whole."""
+    if not table.has_whole_labels or list(table.numeric) != list(range(1, len(table.columns))):
+        return [table]
+    blocks = [[0]]
+    used_characters = 0
+    for index in table.numeric:
+        texts = [*table.columns[index].split(), *(str(row.cells[index]) for row in table.value_rows)]
+        characters = max(map(len, texts), default=0) + _COLUMN_GAP_CHARACTERS
+        if used_characters and used_characters + characters > _MAX_VALUE_CHARACTERS:
+            blocks.append([0])
+            used_characters = 0
+        blocks[-1].append(index)
+        used_characters += characters
+    return [_select_columns(table, indices) for indices in blocks]
 
 
 def fill_template(template: str, **values: Any) -> str:
@@ -54,6 +119,8 @@ def fill_template(template: str, **values: Any) -> str:
         trim_blocks=True,
         lstrip_blocks=True,
     )
+    environment.filters["split_columns"] = split_columns
+    environment.tests["long_word"] = _LONG_WORD.search
     return environment.get_template(template).render(**values)
 
 
@@ -71,8 +138,47 @@ def inline_svg(drawing: Drawing) -> str:
     return text.replace("<svg", f'<svg role="img" aria-label="{escape(drawing.title)}"', 1)
 
 
-def _describe_figure(drawing: Drawing) -> dict[str, Any]:
-    # matplotlib draws the SVG and escapes every text in it, so it is safe in the page.
-    svg = Markup(inline_svg(drawing))
-    is_wide = drawing.get_figwidth() > _WIDE_IN
-    return {"name": drawing.name, "title": drawing.title, "caption": drawing.caption, "svg": svg, "is_wide": is_wide}
+def _select_columns(table: Table, indices: Sequence[int]) -> Table:
+    rows = [
+        replace(row, cells=[row.cells[index] for index in indices]) if isinstance(row, Row) else row for row in table.rows
+    ]
+    return replace(table, columns=[table.columns[index] for index in indices], rows=rows, numeric=range(1, len(indices)))
+
+
+def _group_into_cards(sections: Sequence[Section]) -> list[list[Section]]:
+    """Return the sections of each card. Text without a title and a continued table join the section before them."""
+    cards: list[list[Section]] = []
+    for section in sections:
+        is_continuation = section.is_continuation if isinstance(section, Table) else not section.title
+        if cards and is_continuation:
+            cards[-1].append(section)
+        else:
+            cards.append([section])
+    return cards
+
+
+def _is_beside_figure(section: Section) -> bool:
+    return isinstance(section, Table) and (section.is_summary or section.is_beside_figure)
+
+
+@contextmanager
+def _widen(drawing: Drawing) -> Iterator[None]:
+    """Give a drawing the size of a leading image for a while. Its text keeps its size."""
+    width_in, height_in = drawing.get_size_inches()
+    drawing.set_size_inches(_LEAD_WIDTH_IN, max(height_in, _LEAD_MIN_HEIGHT_IN))
+    try:
+        yield
+    finally:
+        drawing.set_size_inches(width_in, height_in)
+
+
+def _describe_figure(drawing: Drawing, *, is_lead: bool = False) -> _Figure:
+    if drawing.time_plot:
+        element = format_time_plot(drawing)
+        width_px = None
+    else:
+        with _widen(drawing) if is_lead and drawing.get_figwidth() < _LEAD_WIDTH_IN else nullcontext():
+            # matplotlib draws the SVG and escapes every text in it, so it is safe in the page.
+            element = Markup(inline_svg(drawing))
+            width_px = round(drawing.get_figwidth() * _PIXELS_PER_INCH)
+    return _Figure(name=drawing.name, title=drawing.title, caption=drawing.caption, element=element, width_px=width_px)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.answer.text import found_text
 from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.model import Cell, Mark, Row, Table, Text
 
 
@@ -28,7 +29,23 @@ def tabulate_expectations(verdicts: Sequence[Verdict], run_count: int) -> Table:
         columns=("", "", ""),
         rows=[Row((_mark(verdict), verdict.text, found_text(verdict)), [verdict.metric]) for verdict in verdicts],
         legend="The value of an expectation that passed is the mean over the runs." if has_means else "",
+        is_beside_figure=True,
     )
+
+
+def describe_success(verdicts: Sequence[Verdict]) -> str:
+    """Return a phrase if there are expectations and all of them passed, and otherwise an empty string."""
+    has_passed = bool(verdicts) and all(verdict.held for verdict in verdicts)
+    return f"{len(verdicts)} of {counted(len(verdicts), 'expectation')} passed" if has_passed else ""
+
+
+def list_failures(verdicts: Sequence[Verdict]) -> list[str]:
+    """Return a sentence for each expectation that failed or is undecided."""
+    return [
+        f"Expectation {_mark(verdict).text}: {verdict.text}. Result: {found_text(verdict)}."
+        for verdict in verdicts
+        if not verdict.held
+    ]
 
 
 def _mark(verdict: Verdict) -> Cell:

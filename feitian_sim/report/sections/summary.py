@@ -6,7 +6,7 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.simulated_share import describe_model
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
-from feitian_sim.report.model import Row, Table
+from feitian_sim.report.model import Cell, Mark, Row, Table, Tile
 
 NOT_MEASURED = "nothing to measure"
 
@@ -49,6 +49,24 @@ def tabulate_summary(data: RunData) -> Table:
         legend="> marks a lower bound: what it measures had not ended when the run did." if has_bounds else "",
         is_summary=True,
     )
+
+
+def list_summary_tiles(data: RunData) -> list[Tile]:
+    """Return a tile for each row of the Summary. A value that has failed an expectation is marked."""
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
+    failed_metrics = {verdict.metric for verdict in data.expectations if verdict.runs_failed}
+    tiles = []
+    for entry in data.answer.summary:
+        quantity = quantities.get(entry.name)
+        value, interval = format_value_and_interval(quantity) if quantity else ("-", "")
+        notes = [] if quantity else [NOT_MEASURED]
+        if interval:
+            notes.append(f"95 % interval: {interval}")
+        if value.startswith((">", "≥")):
+            notes.append("not ended when the run did")
+        cell = Cell(value, Mark.FAILING if entry.name in failed_metrics else None)
+        tiles.append(Tile(group=entry.group, label=entry.label, value=cell, note="; ".join(notes)))
+    return tiles
 
 
 def format_value_and_interval(quantity: Quantity) -> tuple[str, str]:

@@ -47,6 +47,7 @@ def tabulate_timeline(answer: Answer, scope: str = "") -> Table:
         rows=rows,
         numeric=(0, 1),
         legend="> marks an event that had not ended when the run did." if has_bounds else "",
+        is_beside_figure=True,
     )
 
 

@@ -78,7 +78,7 @@ def _format_row(usage: Usage, activity: Activity, utilisation: RunUtilisation) -
     if busiest != mean:
         value += f" (busiest {busiest})"
     settings = _format_settings(utilisation.get_settings(usage.keys))
-    return Row((usage.label, value, settings), (*activity.metrics, *usage.metrics))
+    return Row((usage.label, value, settings), (*activity.metrics, *usage.metrics), bar_ratio=min(1.0, usage.mean_ratio))
 
 
 def _append_settings(text: str, settings: Iterable[KeyValue]) -> str:

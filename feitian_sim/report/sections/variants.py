@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.kernel.number_format import format_row
+from feitian_sim.kernel.number_format import counted, format_row
 from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantValue, VariantVerdict
 from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Table, Text
 
@@ -56,8 +56,11 @@ def tabulate_variants(table: VariantTable, *, title: str = "", outcomes: Sequenc
     )
     if len(table.variants) <= MAX_COLUMNS:
         return [complete]
+    all_title = f"{title}: all variants" if title else "All variants"
+    detail = replace(complete, title=all_title, priority=Priority.DETAIL, is_summary=False, is_beside_figure=True)
     extremes = replace(
         complete,
+        unabridged=detail,
         columns=["", "minimum", "variant", "maximum", "variant"],
         rows=_add_headings(lines, [_create_row(line, _list_extremes(line, table.variants)) for line in lines]),
         numeric=(1, 3),
@@ -66,8 +69,17 @@ def tabulate_variants(table: VariantTable, *, title: str = "", outcomes: Sequenc
             "The page and --all show each of them."
         ),
     )
-    all_title = f"{title}: all variants" if title else "All variants"
-    return [extremes, replace(complete, title=all_title, priority=Priority.DETAIL, is_summary=False)]
+    return [extremes, detail]
+
+
+def list_failures(table: VariantTable) -> list[str]:
+    """Return a sentence for each expectation that some variants fail, unless the scenario says that they will."""
+    sentences = []
+    for text, results in table.expectations.items():
+        count = sum(bool(result and result.verdict.runs_failed and not result.is_expected) for result in results)
+        if count:
+            sentences.append(f"Expectation failed in {count} of {counted(len(results), 'variant')}: {text.strip()}.")
+    return sentences
 
 
 def explain_marks(tables: Sequence[VariantTable], baseline: str = "") -> Text:

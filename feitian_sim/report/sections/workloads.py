@@ -11,7 +11,7 @@ from feitian_sim.experiments.answer.text import label_phases
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
-from feitian_sim.report.model import Priority, Row, Table, Text
+from feitian_sim.report.model import Cell, Priority, Row, Table, Text, Tile
 from feitian_sim.report.sections.timeline import format_times
 
 if TYPE_CHECKING:
@@ -72,7 +72,28 @@ def describe_workloads(answer: Answer, scope: str = "") -> Table | Text:
         rows=[Row([load.name, *texts], answer.load_metrics) for load, texts in zip(loads, lines, strict=True)],
         numeric=range(1, len(header) + 1),
         legend=" ".join([*_explain_cells(totals), *_list_remarks(answer)]),
+        is_beside_figure=True,
     )
+
+
+def list_workload_tiles(answer: Answer, scope: str = "") -> list[Tile]:
+    """Return a tile for each workload that records requests: its rate, or the median time of whole jobs or queries."""
+    tiles = []
+    for load in answer.loads:
+        if not load.has_requests:
+            continue
+        cells = format_total(answer, load)
+        if load.noun == "request":
+            value = f"{cells.rate} req/s"
+            notes = [f"p99 {cells.p99}"]
+        else:
+            value = cells.p50
+            notes = [f"median of {counted(load.count, load.noun)}" if load.count > 1 else counted(load.count, load.noun)]
+        notes.append(f"{cells.failed} failed")
+        if _has_unanswered([cells]):
+            notes.append(f"{cells.unanswered} unanswered")
+        tiles.append(Tile(group=f"Workloads{scope}", label=load.name, value=Cell(value), note=", ".join(notes)))
+    return tiles
 
 
 def tabulate_phases(answer: Answer, load: LoadResult, scope: str = "") -> Table:
