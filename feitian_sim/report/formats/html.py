@@ -12,6 +12,7 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from html import escape
 from itertools import groupby
+from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any
 
@@ -34,6 +35,9 @@ _PIXELS_PER_INCH = 110
 #: The width of a leading image, which then fills 60 % of a page of 1,400 px.
 _LEAD_WIDTH_IN = 7.0
 _LEAD_MIN_HEIGHT_IN = 3.2
+#: More rows make the cards beside a single figure taller than the figure, so the next card goes below the figure.
+_MAX_ROWS_BESIDE_FIGURE = 10
+_MAX_TILES_PER_ROW = 7
 #: The characters of values that fit beside the labels of a table, in a window of 1,000 px.
 _MAX_VALUE_CHARACTERS = 90
 _COLUMN_GAP_CHARACTERS = 3
@@ -58,6 +62,9 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
     replaced_by_tiles = report.summary if report.tiles else []
     cards = _group_into_cards([section for section in shown if section not in (*answers, *replaced_by_tiles)])
     side_cards = [card for card in cards if report.lead_figure_count and _is_beside_figure(card[0])]
+    other_cards = [card for card in cards if card not in side_cards]
+    side_rows = sum(len(section.rows) for card in side_cards for section in card if isinstance(section, Table))
+    lead_card_count = 1 if report.lead_figure_count == 1 and side_rows > _MAX_ROWS_BESIDE_FIGURE else 0
     lead_figures = [_describe_figure(each, is_lead=True) for each in gallery.drawings[: report.lead_figure_count]]
     figures = {each.name: _describe_figure(each) for each in gallery.drawings[report.lead_figure_count :]}
     folded_figures = {
@@ -72,11 +79,13 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
         diagnostics=attach_diagnostics(report, sections),
         answers=answers,
         tile_groups=[list(tiles) for _, tiles in groupby(report.tiles, key=attrgetter("group"))],
+        tiles_per_row=_count_tiles_per_row(len(report.tiles)),
         lead_figures=lead_figures,
         grid=lay_out_racks(cluster) if cluster else None,
         console_file=CONSOLE_FILE if has_console else "",
         side_cards=side_cards,
-        cards=[card for card in cards if card not in side_cards],
+        lead_cards=other_cards[:lead_card_count],
+        cards=other_cards[lead_card_count:],
         open_figures=list(figures.values()),
         folded_figures={title: members for title, members in folded_figures.items() if members},
         omitted=gallery.omitted,
@@ -155,6 +164,12 @@ def _group_into_cards(sections: Sequence[Section]) -> list[list[Section]]:
         else:
             cards.append([section])
     return cards
+
+
+def _count_tiles_per_row(tile_count: int) -> int:
+    """Return the length of the rows if all are about equally full."""
+    row_count = max(1, ceil(tile_count / _MAX_TILES_PER_ROW))
+    return ceil(tile_count / row_count)
 
 
 def _is_beside_figure(section: Section) -> bool:

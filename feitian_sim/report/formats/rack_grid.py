@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from math import ceil, sqrt
 
+from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.cluster_snapshot import ClusterSnapshot
-from feitian_sim.report.data.machine_views import STATES, Category
+from feitian_sim.report.data.machine_views import OFF, STATES, Category
 
 #: The area that the machines should fill in a window of 1,400 px.
 _WIDTH_PX = 490
@@ -23,6 +24,7 @@ _MIN_SIGN_HEIGHT_PX = 11
 #: Up to two rows of so many racks have names.
 _NAMED_RACKS_PER_ROW = 12
 _MAX_RACKS_PER_ROW = 25
+_UNAFFECTED = frozenset({STATES[0], STATES[OFF]})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,6 +65,9 @@ def lay_out_racks(snapshot: ClusterSnapshot) -> RackGrid:
     else:
         title = f"Cluster at {format_seconds(snapshot.time_s)}{scope}"
         note = "the worst moment of the run"
+        affected = [rack for rack, machines in snapshot.racks.items() if set(machines.values()) - _UNAFFECTED]
+        if affected and not has_rack_names:
+            note += f"; affected: {format_list(affected)}"
     return RackGrid(
         snapshot=snapshot,
         title=title,
