@@ -54,6 +54,9 @@ def lay_out_racks(snapshot: ClusterSnapshot) -> RackGrid:
     rack_width_px = _WIDTH_PX / racks_per_row
     rack_height_px = _HEIGHT_PX / row_count
     machine_columns = ceil(sqrt(rack_size * rack_width_px / rack_height_px / _ASPECT_RATIO))
+    # Prefer a number of columns that fills the last row of a rack.
+    divisors = (count for count in range(machine_columns, 2 * machine_columns) if rack_size % count == 0)
+    machine_columns = next(divisors, machine_columns)
     if rack_size * _MIN_SIGN_HEIGHT_PX <= rack_height_px:
         machine_columns = 1
     height_px = int(rack_height_px / ceil(rack_size / machine_columns))
