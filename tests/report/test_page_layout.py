@@ -119,12 +119,13 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     folder = tmp_path_factory.mktemp("pages")
     run = feitian_sim.run(SCENARIO, output=folder, figures=True, jobs=1)
     rates = {"pangu.repair.rate": ["10MB/s", "40MB/s"]}
-    sweep = feitian_sim.sweep(SCENARIO | {"sweep": rates}, output=folder, figures=True, jobs=1)
+    feitian_sim.sweep(SCENARIO | {"sweep": rates}, output=folder, figures=True, jobs=1)
+    (sweep_page,) = folder.glob("*-sweep/report.html")
     extreme = replace(_create_cluster_report(250, 20), title=HOSTILE * 4, sections=[_create_variant_table(30)])
     (folder / "extreme.html").write_text(format_page(extreme, NO_FIGURES), encoding="utf-8")
     return {
         "run": run.directory / "report.html",
-        "sweep": sweep.directory / "report.html",
+        "sweep": sweep_page,
         "extreme": folder / "extreme.html",
     }
 

@@ -5,8 +5,12 @@
   showTheme();
   dark.addEventListener("change", showTheme);
   addEventListener("beforeprint", () => {
+    document.documentElement.classList.add("printing");
     document.documentElement.dataset.theme = "light";
     for (const fold of document.querySelectorAll("details.figures")) fold.open = true;
   });
-  addEventListener("afterprint", showTheme);
+  addEventListener("afterprint", () => {
+    document.documentElement.classList.remove("printing");
+    showTheme();
+  });
 }
