@@ -69,7 +69,8 @@ def read(text: str) -> Reader:
 
 @pytest.mark.slow
 def test_the_page_names_no_other_place(text: str, read: Reader) -> None:
-    assert "http" not in text
+    # Scripts name uPlot's home and the namespace of SVG. test_page_layout.py checks that they request nothing.
+    assert "http" not in re.sub(r"<script.*?</script>", "", text, flags=re.DOTALL)
     assert "url(" not in re.sub(r"url\(#[^)]+\)", "", text)
     assert all(link.startswith("#") for link in read.links)
     assert len(text.encode()) < MAX_BYTES

@@ -91,7 +91,8 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
         )
     (run / "DONE").touch()
     (run / "summary.json").write_text(json.dumps({"duration_s": 600, "warmup_s": 0}), encoding="utf-8")
-    (folder / "manifest.json").write_text(json.dumps({"name": "rolled", "status": "finished"}), encoding="utf-8")
+    manifest = {"name": "rolled", "status": "finished", "runs_finished": [{"run": 0}], "digests": ["ab" * 32]}
+    (folder / "manifest.json").write_text(json.dumps(manifest), encoding="utf-8")
     (folder / "scenario.resolved.yaml").write_text("{name: rolled, duration: 10m}", encoding="utf-8")
     (folder / "summary.json").write_text("{}", encoding="utf-8")
     return RunData(folder)
