@@ -30,7 +30,8 @@ def read_worst_moment(folder: Path) -> ClusterSnapshot | None:
         return None
     # The machines of clients follow the servers.
     all_changes = states(run)
-    changes = Changes(*(column[all_changes.places < len(run.servers)] for column in all_changes))
+    is_server = all_changes.places < len(run.servers)
+    changes = Changes(all_changes.places[is_server], all_changes.times_s[is_server], all_changes.values[is_server])
     time_s = find_worst_time(changes)
     is_past = changes.times_s <= (run.duration_s if time_s is None else time_s)
     state_by_place = dict(zip(changes.places[is_past].tolist(), changes.values[is_past].tolist(), strict=True))
