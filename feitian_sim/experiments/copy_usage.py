@@ -201,7 +201,7 @@ def _list_copy_costs(
     ):
         ratio = min(1.0, cost_ns / SECOND / held_s)
         phrase = f"{{share}} of the time of each {noun}"
-        yield Usage(name=name, label=label, mean_ratio=ratio, phrase=phrase, keys=keys, is_capacity=False)
+        yield Usage(name=name, label=label, mean_ratio=ratio, phrase=phrase, keys=keys)
 
 
 def _measure_held_s(activity: str, tables: Tables) -> float:

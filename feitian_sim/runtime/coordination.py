@@ -114,8 +114,13 @@ NUWA = Subsystem(
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
     title="Nuwa (coordination)",
     summary=(
-        if_positive("replog.elections_count", "Paxos leader changes"),
-        SummaryRow("replog.leaderless_s.max", "Longest time without a Paxos leader"),
+        SummaryRow(
+            "replog.elections_count",
+            "Paxos leader changes",
+            if_positive=("replog.elections_count",),
+            covers_all_paxos_groups=True,
+        ),
+        SummaryRow("replog.leaderless_s.max", "Longest time without a Paxos leader", covers_all_paxos_groups=True),
         loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
         if_positive("nuwa.locks_lost_count", "Locks lost"),
     ),

@@ -19,6 +19,8 @@ class SummaryRow:
     label: str
     #: The names of values of which one must be above zero. If there are none, the row has no condition.
     if_positive: tuple[str, ...] = ()
+    #: Whether the value covers the Paxos groups of all systems, not only that of the system that declares the row.
+    covers_all_paxos_groups: bool = False
 
     def applies(self, values: Mapping[str, float | None]) -> bool:
         """Return whether the row appears for results with these values, by name."""

@@ -21,8 +21,9 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.report.model import Priority, Report
+from feitian_sim.report.sections.estimates import format_count
 from feitian_sim.report.sections.timeline import tabulate_timeline
-from feitian_sim.report.sections.workloads import describe_workloads, format_count, tabulate_phases
+from feitian_sim.report.sections.workloads import describe_workloads, tabulate_phases
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
 from tests.support.load_requests import requests_at
@@ -103,10 +104,10 @@ def test_every_workload_has_a_row_and_at_most_two_show_their_phases(count: int, 
 
 
 def test_counts_from_a_sample_are_rounded_and_marked() -> None:
-    assert [format_count(count, is_estimate=True) for count in (0, 0.4, 7, 123_456)] == ["0", "~1", "~7", "~123,000"]
+    assert [format_count(count, is_estimate=True) for count in (0, 0.4, 7, 123_456)] == ["0", "≈ 1", "≈ 7", "≈ 123,000"]
     answer = _build_two_failovers()
     assert describe_workloads(answer).rows[0].cells[1] == "862"
-    assert describe_workloads(replace(answer, sampled_loads=("web",))).rows[0].cells[1] == "~862"
+    assert describe_workloads(replace(answer, sampled_loads=("web",))).rows[0].cells[1] == "≈ 862"
 
 
 @pytest.mark.slow

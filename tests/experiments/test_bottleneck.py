@@ -22,7 +22,7 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA
 from tests.support.studies import durability
-from tests.support.utilisation import find_activity
+from tests.support.utilisation import find_most_utilised
 
 CASE = TEST_DATA / "metrics" / "repair-bottleneck.yaml"
 MODELS = ("explicit", "batched")
@@ -81,7 +81,7 @@ def test_cpu_utilisation_is_integrated_after_the_warmup(overrides: tuple[str, ..
     later = "load[1]={kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 20ms, start: 10s}"
     ran = run(REQUESTS, later, *overrides)
     assert ran.metrics["hardware.busiest_cpu_ratio"] == pytest.approx(expected, rel=0.02)
-    usage = find_activity(ran, "load").most_utilised
+    usage = find_most_utilised(ran, "load")
     assert (usage.mean_ratio, usage.busiest_ratio) == pytest.approx((expected / 2, expected), rel=0.02)
 
 

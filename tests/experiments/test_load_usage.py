@@ -15,7 +15,7 @@ from feitian_sim.scenario.reference.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.busiest_resource import load_bottleneck
 from tests.support.paths import TEST_DATA
-from tests.support.utilisation import find_activity, format_utilisation, list_shown_keys
+from tests.support.utilisation import find_activity, find_most_utilised, format_utilisation, list_shown_keys
 from tests.tools.accuracy.load_scenarios import draw_load_scenario
 from tests.tools.bottlenecks.settings import load_data
 
@@ -30,7 +30,7 @@ CELL = "name: cell\nduration: 3s\ncluster: {racks: 3, machines_per_rack: 1, mach
 
 def describe(loaded):
     result = build(loaded).run()
-    return find_activity(result, "load").most_utilised, result
+    return find_most_utilised(result, "load"), result
 
 
 @pytest.mark.slow

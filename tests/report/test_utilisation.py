@@ -13,7 +13,14 @@ from feitian_sim.report.model import Priority, Table
 from feitian_sim.report.sections.utilisation import _append_settings, describe_utilisation
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
-from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys, measure
+from tests.support.utilisation import (
+    find_activity,
+    find_most_utilised,
+    format_utilisation,
+    list_remarks,
+    list_shown_keys,
+    measure,
+)
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 #: One copy at a time: 1 s for the dispatch, and 4 s for 100 MB at 25 MB/s.
@@ -57,7 +64,7 @@ def test_slots_and_the_rate_limit_follow_the_closed_form(model):
     assert "% of the time pangu.repair.per_cluster = 1\nDisks " in format_utilisation(result)
     assert format_utilisation(result).startswith("Utilisation during repair (")
     assert find_activity(result, "repair").bytes_per_s == pytest.approx(20e6, rel=0.03)
-    assert find_activity(result, "repair").most_utilised == slots
+    assert find_most_utilised(result, "repair") == slots
 
 
 def test_the_share_of_detection_says_if_the_repair_is_unfinished():

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from feitian_sim.experiments.results.usage import Activity
+from feitian_sim.experiments.results.usage import Activity, Usage
 from feitian_sim.experiments.results.utilisation import RunUtilisation, write_utilisation
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.report.model import Table, Text
@@ -20,7 +20,12 @@ def measure(result: RunResult) -> RunUtilisation:
 
 def find_activity(result: RunResult, name: str) -> Activity:
     """Return an activity, or an empty one if the run has none of this name."""
-    return measure(result).find_activity(name) or Activity(name=name, label=name)
+    return next((each for each in measure(result).activities if each.name == name), Activity(name=name, label=name))
+
+
+def find_most_utilised(result: RunResult, name: str) -> Usage | None:
+    """Return the row of an activity with the highest utilisation, the first of equal ones; None if it has no row."""
+    return max(find_activity(result, name).usages, key=lambda usage: round(usage.max_ratio, 2), default=None)
 
 
 def list_shown_keys(result: RunResult, name: str) -> list[str]:

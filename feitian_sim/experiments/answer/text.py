@@ -14,11 +14,6 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 _UNAVAILABLE = (Effect.LEADERLESS, Effect.OUTAGE)
 
 
-def verdict_word(verdict: Verdict) -> str:
-    """Return ``PASS``, ``FAILED``, or ``UNKNOWN`` if the measured activity was unfinished or the metric is withheld."""
-    return "PASS" if verdict.held else "FAILED" if verdict.runs_failed else "UNKNOWN"
-
-
 def found_text(verdict: Verdict) -> str:
     """Format an expectation's measured value; with several runs, add how many runs missed the expectation."""
     if verdict.found is None and verdict.withheld:

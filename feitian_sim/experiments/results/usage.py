@@ -28,8 +28,6 @@ class Usage:
     phrase: str = "{share}"
     #: The scenario keys that set it, without the indexes of lists.
     keys: tuple[str, ...] = ()
-    #: False for a part of the time of each copy, which cannot be exhausted.
-    is_capacity: bool = True
     metrics: tuple[str, ...] = ()
 
     @property
@@ -68,12 +66,6 @@ class Activity:
     #: In a fixed order.
     usages: tuple[Usage, ...] = ()
     remarks: tuple[Remark, ...] = ()
-
-    @property
-    def most_utilised(self) -> Usage | None:
-        """The resource or limit with the highest utilisation, the first of equal ones; None if there is none."""
-        capacities = [usage for usage in self.usages if usage.is_capacity]
-        return max(capacities, key=lambda usage: round(usage.max_ratio, 2), default=None)
 
 
 def select_used(usages: Iterable[Usage]) -> tuple[Usage, ...]:

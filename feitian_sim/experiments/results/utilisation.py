@@ -34,10 +34,6 @@ class RunUtilisation:
     activities: tuple[Activity, ...] = ()
     settings: dict[str, tuple[KeyValue, ...]] = field(default_factory=dict)
 
-    def find_activity(self, name: str) -> Activity | None:
-        """Return ``repair``, ``drain``, ``balance`` or ``load``; None if the run had no such activity."""
-        return next((activity for activity in self.activities if activity.name == name), None)
-
     def get_settings(self, keys: Iterable[str]) -> tuple[KeyValue, ...]:
         """Return the settings of these keys, each once."""
         return tuple(dict.fromkeys(setting for key in keys for setting in self.settings.get(key, ())))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from feitian_sim.experiments.answer.simulated_share import is_request_count
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun
 from feitian_sim.runtime.subsystem import building_order
@@ -25,13 +26,24 @@ class TableRow:
     is_summary: bool = True
     #: Whether it counts requests, and so is an estimate if requests were sampled.
     counts_requests: bool = False
+    #: A sentence for the legend of the table, or empty.
+    note: str = ""
 
 
 def list_table_rows(
     runs: Sequence[StoredRun], measurements: Measurements, requested: Sequence[str] = ()
 ) -> tuple[TableRow, ...]:
     """Return the rows that any variant has: the Summary with the ``requested`` values, the timeline and the workloads."""
-    rows = [TableRow(group=value.group, name=value.name, label=value.label) for value in _select_summary(runs, requested)]
+    rows = [
+        TableRow(
+            group=value.group,
+            name=value.name,
+            label=value.label,
+            counts_requests=is_request_count(value.name),
+            note=value.note,
+        )
+        for value in _select_summary(runs, requested)
+    ]
     measured = [values for by_run in measurements.values.values() for values in by_run.values()]
     for name, quantity in measurements.quantities.items():
         if quantity.group and (not quantity.needs_positive or any(values.get(name) for values in measured)):

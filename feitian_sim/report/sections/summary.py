@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.answer.simulated_share import describe_model
+from feitian_sim.experiments.answer.simulated_share import describe_model, is_request_count
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Cell, Mark, Row, Table, Tile
+from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, ESTIMATE_MARK, format_count
 
 NOT_MEASURED = "nothing to measure"
 
@@ -37,16 +38,22 @@ def tabulate_summary(data: RunData) -> Table:
     for entry in data.answer.summary:
         quantity = quantities.get(entry.name)
         value, interval = format_value_and_interval(quantity) if quantity else (NOT_MEASURED, "")
+        if quantity and data.answer.sampled_loads and is_request_count(entry.name):
+            value = format_count(quantity.value, is_estimate=True)
         cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
         rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))
         previous_group = entry.group
-    has_bounds = any(str(row.cells[2]).startswith((">", "≥")) for row in rows)
+    legend = list(dict.fromkeys(entry.note for entry in data.answer.summary if entry.note))
+    if any(str(row.cells[2]).startswith((">", "≥")) for row in rows):
+        legend.append("> marks a lower bound: what it measures had not ended when the run did.")
+    if any(str(row.cells[2]).startswith(ESTIMATE_MARK) for row in rows):
+        legend.append(ESTIMATE_LEGEND)
     return Table(
         title="Summary",
         columns=("", "", "mean", "95 % confidence interval") if has_intervals else ("", "", ""),
         rows=rows,
         numeric=(2, 3) if has_intervals else (2,),
-        legend="> marks a lower bound: what it measures had not ended when the run did." if has_bounds else "",
+        legend=" ".join(legend),
         is_summary=True,
     )
 

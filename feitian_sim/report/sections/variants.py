@@ -8,14 +8,14 @@ from itertools import groupby
 
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_row
-from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantValue, VariantVerdict
+from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantVerdict
 from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Table, Text
+from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, format_count
 
 #: With more variants, the screen has the minimum and the maximum of each row.
 MAX_COLUMNS = 12
 LOWER_BOUND_LEGEND = "A value with > is a lower bound: the run ended first, or requests failed."
 _NO_VALUE = "-"
-_ESTIMATE = "\N{ALMOST EQUAL TO}"
 _CHANCE_LEGENDS = {
     "~": "~ marks a difference from {baseline} that is within chance.",
     "?": "? marks a difference from {baseline} that rests on one layout or one pair of runs, and may be chance.",
@@ -97,11 +97,12 @@ def explain_marks(tables: Sequence[VariantTable], baseline: str = "") -> Text:
     marks = {value.chance_mark for value in known}
     sentences += [legend.format(baseline=baseline) for mark, legend in _CHANCE_LEGENDS.items() if mark in marks]
     if any(value.is_estimate for value in known):
-        sentences.append(f"{_ESTIMATE} marks a count that is estimated from a sample of the requests.")
+        sentences.append(ESTIMATE_LEGEND)
     if any(isinstance(value.mean, AtLeast) for value in known):
         sentences.append(LOWER_BOUND_LEGEND)
     if len(known) < len(values):
         sentences.append("A dash means that the variant has no value.")
+    sentences += dict.fromkeys(row.definition.note for table in tables for row in table.rows if row.definition.note)
     return Text(sentences=sentences)
 
 
@@ -140,24 +141,20 @@ def _list_run_counts(table: VariantTable) -> Iterator[Line]:
 def _format_row(row: VariantRow) -> list[Line]:
     """Return the line of a row, and one of its published or closed-form values if there are any."""
     definition = row.definition
-    means = [_round(value) if value else None for value in row.values]
+    means = [value.mean if value else None for value in row.values]
     references = [value.reference if value else None for value in row.values]
     # The label of a rate of requests has its unit.
     unit = "" if row.unit == "1/s" and not definition.is_summary else row.unit
     texts = format_row([*means, *references], unit)
     cells = []
     for value, text in zip(row.values, texts, strict=False):
-        marks = [value.chance_mark, _ESTIMATE if value.is_estimate and value.mean else ""] if value else []
-        cells.append(Cell(" ".join(filter(None, (*marks, text)))))
+        number = format_count(value.mean, is_estimate=True) if value and value.is_estimate else text
+        cells.append(Cell(f"{value.chance_mark} {number}" if value and value.chance_mark else number))
     line = Line(group=definition.group, label=definition.label, cells=cells, numbers=means, metrics=[definition.name])
     if all(reference is None for reference in references):
         return [line]
     reference_cells = [Cell(text) for text in texts[len(means) :]]
     return [line, replace(line, label=f"Reference: {row.reference_label}", cells=reference_cells, numbers=references)]
-
-
-def _round(value: VariantValue) -> float:
-    return float(f"{value.mean:.3g}") if value.is_estimate else value.mean
 
 
 def _format_expectations(table: VariantTable) -> Iterator[Line]:

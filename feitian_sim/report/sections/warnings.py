@@ -12,7 +12,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_number
 from feitian_sim.report.sections.details import describe_outcome
-from feitian_sim.report.sections.workloads import format_count
+from feitian_sim.report.sections.estimates import format_count
 
 
 def list_warnings(answer: Answer, run: Tables, values: Mapping[str, float], scope: str) -> Iterator[Diagnostic]:

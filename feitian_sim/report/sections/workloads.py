@@ -12,6 +12,7 @@ from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
 from feitian_sim.report.model import Cell, Priority, Row, Table, Text, Tile
+from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, ESTIMATE_MARK, format_count
 from feitian_sim.report.sections.timeline import format_times
 
 if TYPE_CHECKING:
@@ -39,13 +40,6 @@ class Cells(NamedTuple):
 
 
 _HEADER = Cells("requests", "failed", "unanswered", "req/s", "p50", "p99", "max")
-
-
-def format_count(count: float, *, is_estimate: bool) -> str:
-    """Format a number of requests. An estimate from a sample has three significant digits and a mark: ``~12,300``."""
-    if not is_estimate or not count:
-        return format_number(count)
-    return f"~{format_number(max(1, round(float(f'{count:.3g}'))))}"
 
 
 def get_detail_priority(answer: Answer) -> Priority:
@@ -181,8 +175,8 @@ def _explain_cells(windows: Sequence[Cells]) -> Iterator[str]:
         yield "Unanswered requests were overdue when the run ended."
     if any(text.startswith(">") for cells in windows for text in cells):
         yield "> marks a lower bound, because some requests failed or were never answered."
-    if any(cells.requests.startswith("~") for cells in windows):
-        yield "~ marks an estimate from a sample of the requests."
+    if any(cells.requests.startswith(ESTIMATE_MARK) for cells in windows):
+        yield ESTIMATE_LEGEND
 
 
 def _list_remarks(answer: Answer) -> Iterator[str]:

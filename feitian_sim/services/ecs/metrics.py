@@ -169,6 +169,15 @@ METRICS: tuple[Metric, ...] = (
         headline=("p95", "max"),
     ),
     Metric(
+        "ecs.outages_count",
+        "",
+        "The outages that ecs.outage_s measures, including those that had not ended when the run did.",
+        lambda tables: float(len(outages(tables)[0])),
+        label="VM outages",
+        category="failure",
+        better="lower",
+    ),
+    Metric(
         "ecs.disk_stall_s",
         "s",
         "How long a running instance waited for its disks without interruption, in operations that took at least 1 s "

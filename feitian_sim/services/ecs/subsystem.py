@@ -74,7 +74,7 @@ ECS = Subsystem(
     periods="feitian_sim.services.ecs.metrics:list_periods",
     title="ECS (virtual machines)",
     summary=(
-        if_positive("ecs.outage_s.count", "VM outages"),
+        if_positive("ecs.outages_count", "VM outages"),
         SummaryRow("ecs.outage_s.max", "Longest VM outage"),
         if_positive("ecs.rejected_count", "VMs rejected"),
         SummaryRow("ecs.migration_downtime_s.max", "Longest migration downtime"),

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.answer.text import found_text, verdict_word
+from feitian_sim.experiments.answer.text import found_text
 from feitian_sim.experiments.compare.comparison import comparison_of
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import estimates, evaluated
@@ -122,7 +122,8 @@ def test_a_metric_that_one_run_withholds_has_no_mean_and_meets_no_expectation():
     assert comparison.cell(AT_RISK, "a") is not None
     assert comparison.cell(AT_RISK, "b") is None
     (verdict,) = evaluated(load_text(REPAIR).expectations, records)
-    assert verdict_word(verdict) == "UNKNOWN"
+    assert not verdict.held
+    assert not verdict.runs_failed
     assert found_text(verdict) == "withheld, because too few rows: raise pangu.max_pieces"
 
 

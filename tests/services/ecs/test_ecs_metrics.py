@@ -7,6 +7,7 @@ import pytest
 
 from feitian_sim.kernel.measures.metric import Tables, measure
 from feitian_sim.services.ecs.metrics import METRICS, outages
+from feitian_sim.services.ecs.subsystem import ECS
 from tests.support.services.ecs_harness import EcsHarness
 
 
@@ -39,7 +40,9 @@ def test_an_outage_lasts_until_the_program_runs_again():
     started_s, back_s = outages(run)
     assert started_s.tolist() == [10, 30, 40, 90]
     assert back_s.tolist() == [18, 33, 45, np.inf]
-    values = measure([metric for metric in METRICS if metric.id == "ecs.outage_s"], run)
+    values = measure([metric for metric in METRICS if metric.id in ("ecs.outage_s", "ecs.outages_count")], run)
+    (row,) = (row for row in ECS.summary if row.label == "VM outages")
+    assert values[row.metric] == 4
     assert values["ecs.outage_s.open"] == 1
     assert values["ecs.outage_s.max"] == pytest.approx(10)
 

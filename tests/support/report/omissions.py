@@ -27,7 +27,7 @@ def list_omissions(folder: Path) -> list[str]:
     for name, own in segments[segments.run == 0].groupby("load"):
         failed = f"{round(own.failed.sum()):,}"
         # The counts of a sample are rounded.
-        counts = rf"([\d,]+ +{failed}|~[\d,]+ +{'0' if failed == '0' else '~[0-9,]+'})"
+        counts = rf"([\d,]+ +{failed}|≈ [\d,]+ +{'0' if failed == '0' else '≈ [0-9,]+'})"
         patterns[f"workload {name} with {failed} failed requests"] = rf"^ *{re.escape(name)} +{counts} "
     for kind in set(results.tables(0).column("faults.started", "kind").tolist()):
         patterns[f"fault {kind}"] = rf"Fault .*({re.escape(kind)}|{_FAULT_WORDS.get(kind, re.escape(kind))})"
