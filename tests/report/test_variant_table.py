@@ -199,7 +199,9 @@ def test_many_variants_have_blocks_or_else_their_extremes(count: int, tmp_path: 
 def test_sampled_counts_are_rounded_and_marked(tmp_path: Path, capsys) -> None:
     load = {**READS, "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": "50/s"}}
     scenario = {**BATCHED, "load": [load], "sweep": {"pangu.request_budget": [10_000, 100_000]}}
-    screen = Screen(tmp_path, capsys, scenario)
+    screen = Screen(tmp_path, capsys, {**scenario, "show": ["pangu.read_latency_s.count"]})
+    (requested,) = screen.groups["Requested metrics"].values()
+    assert [cell.startswith("≈") for cell in requested] == [True, False]
     sampled, exact = screen.groups["Workload readers"]["requests"]
     assert re.fullmatch(r"≈ \d\d,\d00", sampled)
     assert int(exact.replace(",", "")) == pytest.approx(50 * 600, rel=0.02)

@@ -11,7 +11,7 @@ from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.kernel.number_format import format_number, format_row
+from feitian_sim.kernel.number_format import counted, format_number, format_row
 from feitian_sim.report.commands import sweep
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.variant_table import Part, read_comparison_table
@@ -30,10 +30,13 @@ def build_report(folder: Path) -> Report:
         return sweep.build_report(folder)
     document = read_document(folder / Compare.document_file)
     summary = sweep.read_finished(folder, "summary.json")
+    size = f"comparison of {counted(len(list_columns(document)), 'variant')}"
+    if document["conditions"]:
+        size += f" under {counted(len(document['conditions']), 'condition')}"
     return replace(
         describe_comparison(document),
         title=summary["scenario"],
-        conditions=sweep.describe_study("comparison", summary),
+        conditions=sweep.describe_study(size, summary),
         storage=sweep.describe_shared_storage(summary),
         lead_figure_count=sweep.LEAD_FIGURE_COUNT,
         draw=partial(sweep.draw_figures, "compare", folder),

@@ -27,7 +27,7 @@ def build_report(folder: Path) -> Report:
     table = read_sweep_table(summary)
     return Report(
         title=summary["scenario"],
-        conditions=describe_study("sweep", summary),
+        conditions=describe_study(f"sweep of {counted(len(table.variants), 'variant')}", summary),
         question=summary["question"],
         sections=[
             Text(
@@ -45,9 +45,8 @@ def build_report(folder: Path) -> Report:
     )
 
 
-def describe_study(noun: str, summary: Part) -> str:
-    """Return what was simulated, for the header of a sweep or a comparison with this summary.json."""
-    size = f"{noun} of {counted(len(summary['variants']), 'variant')}"
+def describe_study(size: str, summary: Part) -> str:
+    """Return the header of a study with this summary.json. ``size`` is a phrase such as ``sweep of 3 variants``."""
     runs = f"{counted(summary['runs'], 'run')} of each"
     return ", ".join((size, runs, *summary["shared_settings"]))
 
