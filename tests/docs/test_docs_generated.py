@@ -42,8 +42,11 @@ def test_the_committed_pages_are_current() -> None:
 
 
 def test_no_description_cites_a_requirement_id() -> None:
-    """The reference has the text of every key, metric, fault, load, invariant and command. A Samsung F1 is a disk."""
-    requirement = re.compile(r"[NKZPFSD](?<!\w.)(?<!Samsung F)(?:1[0-4]|[1-9])\b")
+    """The reference has the text of every key, metric, fault, load, invariant and command.
+
+    A Samsung F1 is a disk, and S3 among the synonyms is Amazon's object storage.
+    """
+    requirement = re.compile(r"[NKZPFSD](?<!\w.)(?<!Samsung F)(?<!synonyms: \[S)(?:1[0-4]|[1-9])\b")
     files = [
         *REFERENCE.rglob("*.md"),
         *REPOSITORY.glob("scenarios/**/*.yaml"),

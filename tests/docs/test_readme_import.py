@@ -45,7 +45,7 @@ def test_larger_disks_repair_as_fast_until_they_are_filled(
     # Each look at the clock is a minute later, so each step is shown.
     monkeypatch.setattr("feitian_sim.cli.progress.monotonic", iter(range(0, 10**9, 60)).__next__)
     assert invoke(importing) == ExitCode.DONE
-    assert "today: placing the data" in capsys.readouterr().err
+    assert "assessing the cluster: placing the data" in capsys.readouterr().err
 
     growth = 24e12 / (4 << 40)
     assert invoke([*comparing, "--no-figures"]) == ExitCode.DONE
