@@ -60,7 +60,11 @@ FUXI = Subsystem(
             if_positive=("fuxi.job_completion_s.count", "fuxi.job_completion_s.open", "fuxi.jobs_failed_count"),
         ),
         SummaryRow("fuxi.failover_s.max", "Master failover time"),
-        SummaryRow("fuxi.partition_pause_s.max", "Longest partition outage"),
+        SummaryRow(
+            "fuxi.partition_pause_s.max",
+            "Longest partition outage",
+            note="Partition outage: a part of a service's data had no server.",
+        ),
     ),
     build=_build,
     invariants="feitian_sim.fuxi.invariants:invariants",

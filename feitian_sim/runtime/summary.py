@@ -7,6 +7,8 @@ from dataclasses import dataclass
 
 #: A fault was injected if this value is above zero.
 FAULTS_INJECTED = "faults.injected_count"
+#: The note of each row with the label ``Longest stall``.
+STALL_NOTE = "Stall: a workload sent requests, and none succeeded."
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +23,8 @@ class SummaryRow:
     if_positive: tuple[str, ...] = ()
     #: Whether the value covers the Paxos groups of all systems, not only that of the system that declares the row.
     covers_all_paxos_groups: bool = False
+    #: A sentence for the legend, if a newcomer may misread the label.
+    note: str = ""
 
     def applies(self, values: Mapping[str, float | None]) -> bool:
         """Return whether the row appears for results with these values, by name."""
@@ -29,14 +33,14 @@ class SummaryRow:
         return not self.if_positive or any(values.get(name) for name in self.if_positive)
 
 
-def if_positive(metric: str, label: str) -> SummaryRow:
+def if_positive(metric: str, label: str, *, note: str = "") -> SummaryRow:
     """Return a row that appears only if its value is above zero."""
-    return SummaryRow(metric, label, if_positive=(metric,))
+    return SummaryRow(metric, label, if_positive=(metric,), note=note)
 
 
-def after_faults(metric: str, label: str) -> SummaryRow:
+def after_faults(metric: str, label: str, *, note: str = "") -> SummaryRow:
     """Return a row that appears only if a fault was injected."""
-    return SummaryRow(metric, label, if_positive=(FAULTS_INJECTED,))
+    return SummaryRow(metric, label, if_positive=(FAULTS_INJECTED,), note=note)
 
 
 def loss(metric: str, label: str) -> SummaryRow:

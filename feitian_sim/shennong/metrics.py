@@ -192,7 +192,7 @@ METRICS: tuple[Metric, ...] = (
         "Share of the faults that were noticed by a true alarm (shennong.precision_ratio), or by one that still fired "
         "for an earlier fault of the same place. Faults that no rule's detects covers are left out, unless a rule has no "
         "detects. The same holds for one kind of faults ([disk-slow] after the name), so a kind that no rule covers has "
-        "no value. A lower bound where a fault is open (shennong.detect_s).",
+        "no value. A lower bound where a fault is open (shennong.detect_s). Each target of a fault counts separately.",
         _recall,
         kinds=_FAULT_KINDS,
         label="faults detected",

@@ -15,7 +15,9 @@ SHENNONG = Subsystem(
     title="Shennong (monitoring)",
     summary=(
         SummaryRow("shennong.alarms_count", "Alarms fired"),
-        SummaryRow("shennong.recall_ratio", "Faults detected"),
+        SummaryRow(
+            "shennong.recall_ratio", "Faults detected", note="Faults detected: each target of a fault counts separately."
+        ),
         SummaryRow("shennong.detect_s.p50", "Median time to detect"),
         if_positive("shennong.false_alarms_per_machine_day", "False alarms per machine-day"),
     ),

@@ -14,7 +14,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
-from feitian_sim.experiments.answer.summary_rows import select_summary
+from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger, divide
@@ -103,6 +103,14 @@ def test_every_workload_has_a_row_and_at_most_two_show_their_phases(count: int, 
     answer = replace(answer, loads=tuple(replace(answer.loads[0], name=name) for name in names))
     assert [row.cells[0] for row in describe_workloads(answer).rows] == names
     assert {tabulate_phases(answer, load).priority for load in answer.loads} == {priority}
+
+
+def test_a_legend_appears_only_with_its_label() -> None:
+    answer = _build_two_failovers()
+    assert "without a leader" in tabulate_phases(answer, answer.loads[0]).legend
+    assert "scheduler" in tabulate_timeline(answer).legend
+    introduced = replace(answer, summary=(SummaryValue("Fuxi (scheduler)", "fuxi.jobs_failed_count", "Jobs failed"),))
+    assert "scheduler" not in tabulate_timeline(introduced).legend
 
 
 def test_counts_from_a_sample_are_rounded_and_marked() -> None:

@@ -48,7 +48,7 @@ def test_stored_runs_get_the_same_report(tmp_path: Path, capsys: pytest.CaptureF
     assert invoke(["compare", *map(str, folders), "--all"]) == ExitCode.DONE
     printed = " ".join(capsys.readouterr().out.split())
     assert "Time degraded" in printed
-    assert "Repair, total time" in printed
+    assert "Pangu: repair of chunks, total time" in printed
     assert "Intervals and differences" in printed
 
 

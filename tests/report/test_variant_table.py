@@ -110,7 +110,7 @@ class Screen:
         self.groups: dict[str, dict[str, list[str]]] = {}
         rows: dict[str, list[str]] = {}
         for line in filter(None, self.text.splitlines()):
-            label, *cells = re.split(r" {3,}", line.strip())
+            label, *cells = re.split(r" {2,}", line.strip())
             if cells:
                 rows.setdefault(label, []).extend(cells)
             else:

@@ -33,7 +33,7 @@ def list_sampled_loads(run: Tables, values: Mapping[str, float]) -> tuple[str, .
 
 def describe_model(*, is_batched: bool) -> str:
     """Return the name of the model, for the header of a report."""
-    return "batched model (no messages or Paxos)" if is_batched else "explicit model"
+    return "batched model (no messages or Paxos)" if is_batched else "explicit model (every message)"
 
 
 def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:

@@ -57,7 +57,7 @@ def select_summary(
         own = [values for loaded, values in variants if system in loaded.scenario.used]
         for row in system.summary:
             if row.metric in requested or any(row.applies(values) for values in own):
-                note = paxos_note if row.covers_all_paxos_groups else ""
+                note = paxos_note if row.covers_all_paxos_groups else row.note
                 selected[row.metric] = SummaryValue(system.title or system.name, row.metric, row.label, note)
     for name in requested:
         label = variants[0][0].metrics.label(name)

@@ -12,6 +12,8 @@ from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _UNAVAILABLE = (Effect.LEADERLESS, Effect.OUTAGE)
+#: In the label of a phase, it precedes the systems that are without a leader or in an outage.
+AFFECTED = "affected:"
 
 
 def found_text(verdict: Verdict) -> str:
@@ -35,6 +37,12 @@ def get_system_title(name: str) -> str:
 def get_system_name(name: str) -> str:
     """Return the name of a subsystem as it is written, such as ``RDS``."""
     return get_system_title(name).partition(" (")[0]
+
+
+def explain_system(name: str) -> str:
+    """Return the legend of a subsystem's name, such as ``OTS: table store.``; empty if its title does not say more."""
+    written_name, _, purpose = get_system_title(name).partition(" (")
+    return f"{written_name}: {purpose.removesuffix(')')}." if purpose else ""
 
 
 def describe_cluster(cluster: ClusterConfig) -> str:
@@ -71,5 +79,5 @@ def label_phases(timeline: Timeline) -> list[str]:
         names += [period.state for period in segment.periods if period.effect not in _UNAVAILABLE]
         affected = [get_system_name(period.system) for period in segment.periods if period.effect in _UNAVAILABLE]
         label = ", ".join(dict.fromkeys(names)) or "no active fault"
-        labels.append(f"{label}; affected: {', '.join(dict.fromkeys(affected))}" if affected else label)
+        labels.append(f"{label}; {AFFECTED} {', '.join(dict.fromkeys(affected))}" if affected else label)
     return labels

@@ -26,17 +26,29 @@ _PHRASES = {
     "machine-crash": ("machine {} crashes", "machines {} crash"),
     "machine-loss": ("machine {} is lost with its data", "machines {} are lost with their data"),
     "disk-fail": ("disk {} fails", "disks {} fail"),
+    "disk-slow": ("disk {} is slow", "disks {} are slow"),
+    "disk-hang": ("disk {} hangs", "disks {} hang"),
+    "disk-full": ("disk {} is full", "disks {} are full"),
+    "machine-slow": ("machine {} is slow", "machines {} are slow"),
+    "process-kill": ("process {} is killed", "processes {} are killed"),
+    "process-pause": ("process {} pauses", "processes {} pause"),
+    "process-slow": ("process {} is slow", "processes {} are slow"),
+    "network-partition": ("the network is partitioned at {}", "the network is partitioned at {}"),
+    "zone-partition": ("zone {} is cut off", "zones {} are cut off"),
     "add": ("machine {} is added", "machines {} are added"),
     "drain": ("drain of machine {}", "drain of machines {}"),
     "decommission": ("decommission of machine {}", "decommission of machines {}"),
 }
-#: What follows the target in the name of a trigger. For any other kind, it is the kind itself.
-_NOUNS = {
-    "rack-power-loss": "power loss",
-    "machine-crash": "crash",
-    "machine-loss": "lost",
-    "disk-fail": "disk failure",
-    "add": "added",
+#: The short name of a trigger, around its targets. For any other kind, the kind follows the targets.
+_NAMES = {
+    "rack-power-loss": "{} power loss",
+    "machine-crash": "{} crash",
+    "machine-loss": "{} lost",
+    "disk-fail": "{} disk failure",
+    "process-kill": "{} killed",
+    "process-pause": "{} paused",
+    "network-partition": "network partition",
+    "add": "{} added",
 }
 
 
@@ -101,7 +113,8 @@ def _create_trigger(effect: Effect, kind: str, *, name: str, text: str, start_s:
 def _name(kind: str, targets: Sequence[str]) -> str:
     first, *others = dict.fromkeys(targets)
     subject = f"{first} and {len(others):,} more" if others[1:] else " and ".join([first, *others])
-    return f"{subject} {_NOUNS.get(kind, kind.replace('-', ' '))}".strip()
+    name = _NAMES[kind].format(subject) if kind in _NAMES else f"{subject} {kind.replace('-', ' ')}"
+    return name.strip()
 
 
 def _describe(kind: str, targets: Sequence[str]) -> str:

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from math import fsum, inf
 from pathlib import Path
+from types import MappingProxyType
 
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.incident import build_timeline
@@ -35,8 +36,15 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: The title of the rows that count faults and operations, and that add up the periods of the systems.
 TIMELINE_TITLE = "Timeline"
-#: The background work during which workloads are measured.
-_WORK = (Effect.REPAIR, Effect.DRAIN, Effect.REBALANCING, Effect.ROLLOUT)
+#: The background work during which workloads are measured, with its label in the timeline.
+_WORK = MappingProxyType(
+    {
+        Effect.REPAIR: "Pangu: repair of chunks",
+        Effect.DRAIN: "Pangu: drain",
+        Effect.REBALANCING: "Pangu: rebalancing",
+        Effect.ROLLOUT: "Rollout",
+    }
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -72,6 +80,10 @@ class Quantity:
     counts_requests: bool = False
     #: Whether it has a row only if it is above zero in some run.
     needs_positive: bool = False
+    #: The name of the subsystem whose state it measures, or empty.
+    system: str = ""
+    #: Whether it is the duration of background work. A run without that work has no value, since zero reads as instant.
+    is_work: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,16 +124,16 @@ def measure_runs(runs: Sequence[StoredRun]) -> Measurements:
             elif measurement.value is not None:
                 own[name] = measurement.value
     for run in runs:
-        # What did not occur in a run counts as zero, unless the timeline of the run is incomplete.
+        # A fault or a state that did not occur in a run counts as zero, unless the timeline of the run is incomplete.
         is_complete = find_shortfall(run.record.shortfalls, *COPY_TIMES) is None
         own = values[run.label][run.record.run]
         for name, quantity in quantities.items():
             if quantity.group != TIMELINE_TITLE or name in own:
                 continue
-            if is_complete:
-                own[name] = 0
-            else:
+            if not is_complete:
                 withheld.append((run.label, name))
+            elif not quantity.is_work:
+                own[name] = 0
     for label, name in withheld:
         for own in values[label].values():
             own.pop(name, None)
@@ -187,11 +199,12 @@ def _measure_periods(timeline: Timeline, duration_s: float) -> Iterator[_Measure
         subject = f"{get_system_name(system)}: {state}"
         if all(period.end_s == period.start_s for period in periods):
             quantity = _create_timeline_quantity(f"timeline.{identifier}_count", f"{subject}, count", "")
-            yield _Measurement(quantity, len(periods))
+            yield _Measurement(replace(quantity, system=system), len(periods))
             continue
         is_outage = effect in (Effect.OUTAGE, Effect.LEADERLESS)
         name = f"{'outage' if is_outage else 'timeline'}.{identifier}_s"
         quantity = _create_timeline_quantity(name, f"{subject}, total time", "s", "lower" if is_outage else None)
+        quantity = replace(quantity, system=system)
         total_s = fsum((duration_s if period.end_s is None else period.end_s) - period.start_s for period in periods)
         yield _Measurement(quantity, AtLeast(total_s) if any(period.end_s is None for period in periods) else total_s)
 
@@ -215,8 +228,8 @@ def _measure_work(timeline: Timeline, work: Effect, indices: Sequence[int]) -> _
     segments = [timeline.segments[index] for index in indices]
     total_s = fsum(segment.end_s - segment.start_s for segment in segments)
     is_open = any(cause.end_s is None for cause in _list_causes(segments[-1], work))
-    quantity = _create_timeline_quantity(f"incident.{work}_s", f"{work.capitalize()}, total time", "s")
-    return _Measurement(quantity, AtLeast(total_s) if is_open else total_s)
+    quantity = _create_timeline_quantity(f"incident.{work}_s", f"{_WORK[work]}, total time", "s")
+    return _Measurement(replace(quantity, is_work=True), AtLeast(total_s) if is_open else total_s)
 
 
 def _measure_workload(

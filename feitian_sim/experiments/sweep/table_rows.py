@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from feitian_sim.experiments.answer.simulated_share import is_request_count
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
+from feitian_sim.experiments.answer.text import explain_system, get_system_title
 from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun
 from feitian_sim.runtime.subsystem import building_order
 from feitian_sim.scenario import Loaded
@@ -44,9 +45,11 @@ def list_table_rows(
         )
         for value in _select_summary(runs, requested)
     ]
+    titles = {row.group for row in rows}
     measured = [values for by_run in measurements.values.values() for values in by_run.values()]
     for name, quantity in measurements.quantities.items():
         if quantity.group and (not quantity.needs_positive or any(values.get(name) for values in measured)):
+            is_new_system = quantity.system and get_system_title(quantity.system) not in titles
             rows.append(
                 TableRow(
                     group=quantity.group,
@@ -54,6 +57,7 @@ def list_table_rows(
                     label=quantity.label,
                     is_summary=False,
                     counts_requests=quantity.counts_requests,
+                    note=explain_system(quantity.system) if is_new_system else "",
                 )
             )
     return tuple(rows)

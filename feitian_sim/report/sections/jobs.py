@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 from types import MappingProxyType
 
-from feitian_sim.experiments.results.job_times import PHASES, JobTimes, PartTimes
+from feitian_sim.experiments.results.job_times import MASTER, PHASES, JobTimes, PartTimes
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import choose_scale
 from feitian_sim.report.model import Priority, Row, Table
@@ -54,6 +54,8 @@ def _tabulate(
         legend.append("Other: failed, stopped or unfinished attempts.")
     if has_tasks:
         legend.append("Waves: task instances per worker.")
+    if has_tasks and any(part.name == MASTER for group in groups for part in group.parts):
+        legend.append("JobMaster: the process that manages a job.")
     if any(sum(part.total_s for part in group.parts) > group.whole.total_s + 1e-6 for group in groups) and has_tasks:
         legend.append("Tasks overlap, so the job takes less than their sum.")
     if any(group.whole.phases_s[phase] for group in groups for phase in _DATA_PHASES):

@@ -8,7 +8,7 @@ from operator import attrgetter
 from types import MappingProxyType
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.answer.text import get_system_name, get_system_title
+from feitian_sim.experiments.answer.text import explain_system, get_system_name, get_system_title
 from feitian_sim.kernel.measures.incident import Effect, Period, Trigger
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import format_row, format_seconds
@@ -40,14 +40,16 @@ def tabulate_timeline(answer: Answer, scope: str = "") -> Table:
         Row((start, format_seconds(event.duration_s) if event.duration_s else "", event.source, event.text))
         for start, event in zip(starts, events, strict=True)
     ]
-    has_bounds = any(isinstance(event.duration_s, AtLeast) and event.duration_s for event in events)
+    legend = _explain_other_systems(answer)
+    if any(isinstance(event.duration_s, AtLeast) and event.duration_s for event in events):
+        legend.append("> marks an event that had not ended when the run did.")
     return Table(
         title=f"Timeline{scope}",
         columns=("start", "duration", "source", "event"),
         rows=rows,
         numeric=(0, 1),
-        legend="> marks an event that had not ended when the run did." if has_bounds else "",
         is_beside_figure=True,
+        legend=" ".join(legend),
     )
 
 
@@ -66,6 +68,15 @@ def format_times(times_s: Sequence[float]) -> list[str]:
     """Format a column of times in one unit, but for those below a second, which would force a small unit on all."""
     texts = format_row([time_s if time_s >= 1 else None for time_s in times_s], "s")
     return [text if time_s >= 1 else format_seconds(time_s) for text, time_s in zip(texts, times_s, strict=True)]
+
+
+def _explain_other_systems(answer: Answer) -> list[str]:
+    """Return the legend of each system in the timeline that the Summary does not introduce."""
+    systems = [period.system for period in answer.timeline.periods]
+    systems += [decision.subsystem for decision in answer.decisions if decision.start_s is not None]
+    titles = {value.group for value in answer.summary}
+    sentences = [explain_system(system) for system in dict.fromkeys(systems) if get_system_title(system) not in titles]
+    return list(filter(None, sentences))
 
 
 def _list_triggers(answer: Answer) -> Iterator[_Event]:

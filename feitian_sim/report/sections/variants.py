@@ -7,15 +7,18 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.kernel.number_format import counted, format_row
+from feitian_sim.kernel.number_format import counted, format_row, format_seconds
 from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantVerdict
 from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Table, Text
 from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, format_count
+from feitian_sim.report.sections.workloads import RATE_LEGEND
 
 #: With more variants, the screen has the minimum and the maximum of each row.
 MAX_COLUMNS = 12
 LOWER_BOUND_LEGEND = "A value with > is a lower bound: the run ended first, or requests failed."
 _NO_VALUE = "-"
+#: Durations in a row that differ by a larger factor have no unit that suits all of them.
+_MAX_RATIO_IN_ONE_UNIT = 1000
 _CHANCE_LEGENDS = {
     "~": "~ marks a difference from {baseline} that is within chance.",
     "?": "? marks a difference from {baseline} that rests on one layout or one pair of runs, and may be chance.",
@@ -103,6 +106,8 @@ def explain_marks(tables: Sequence[VariantTable], baseline: str = "") -> Text:
     if len(known) < len(values):
         sentences.append("A dash means that the variant has no value.")
     sentences += dict.fromkeys(row.definition.note for table in tables for row in table.rows if row.definition.note)
+    if any(_is_request_rate(row) for table in tables for row in table.rows):
+        sentences.append(RATE_LEGEND)
     return Text(sentences=sentences)
 
 
@@ -138,14 +143,26 @@ def _list_run_counts(table: VariantTable) -> Iterator[Line]:
         yield Line(group="Runs", label="Finished runs", cells=cells, numbers=table.run_counts)
 
 
+def _is_request_rate(row: VariantRow) -> bool:
+    return row.unit == "1/s" and not row.definition.is_summary
+
+
+def _format_values(values: Sequence[float | None], unit: str) -> list[str]:
+    """Format a row in one unit, unless its durations are as far apart as ``7.15 s`` and ``1.72 ms``."""
+    sizes = [abs(value) for value in values if value]
+    if unit == "s" and sizes and max(sizes) > _MAX_RATIO_IN_ONE_UNIT * min(sizes):
+        return [format_seconds(value) for value in values]
+    return format_row(values, unit)
+
+
 def _format_row(row: VariantRow) -> list[Line]:
     """Return the line of a row, and one of its published or closed-form values if there are any."""
     definition = row.definition
     means = [value.mean if value else None for value in row.values]
     references = [value.reference if value else None for value in row.values]
     # The label of a rate of requests has its unit.
-    unit = "" if row.unit == "1/s" and not definition.is_summary else row.unit
-    texts = format_row([*means, *references], unit)
+    unit = "" if _is_request_rate(row) else row.unit
+    texts = _format_values([*means, *references], unit)
     cells = []
     for value, text in zip(row.values, texts, strict=False):
         number = format_count(value.mean, is_estimate=True) if value and value.is_estimate else text
@@ -166,7 +183,7 @@ def _format_expectations(table: VariantTable) -> Iterator[Line]:
         if first is None:
             continue
         numbers = [result.verdict.found if result else None for result in results]
-        texts = format_row(numbers, first.unit)
+        texts = _format_values(numbers, first.unit)
         cells = [_format_verdict(result, value) for result, value in zip(results, texts, strict=True)]
         yield Line(group=group, label=text.strip(), cells=cells, numbers=numbers, metrics=[first.metric])
 

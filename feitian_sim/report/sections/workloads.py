@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
-from feitian_sim.experiments.answer.text import label_phases
+from feitian_sim.experiments.answer.text import AFFECTED, label_phases
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_seconds
@@ -25,6 +25,7 @@ _MIN_PHASE_REQUESTS = 100
 #: A rate over fewer expected requests is mostly chance: a Poisson count of 20 has a standard error of 22 %.
 _MIN_RATE_REQUESTS = 20
 _BLANK = "-"
+RATE_LEGEND = "req/s counts successful requests, over the time in which the workload was active."
 
 
 class Cells(NamedTuple):
@@ -104,12 +105,14 @@ def tabulate_phases(answer: Answer, load: LoadResult, scope: str = "") -> Table:
         for segment, start, texts, label in zip(segments, starts, lines, labels, strict=True)
     ]
     explained = list(_explain_cells([format_total(answer, other) for other in answer.loads]))
+    legend = [sentence for sentence in _explain_cells(phases) if sentence not in explained]
+    legend += _explain_phases(phases, labels)
     return Table(
         title=f"Phases of {load.name}{scope}",
         columns=["start", "duration", *header, "phase"],
         rows=rows,
         numeric=range(len(header) + 2),
-        legend=" ".join(sentence for sentence in _explain_cells(phases) if sentence not in explained),
+        legend=" ".join(legend),
         priority=get_detail_priority(answer),
     )
 
@@ -170,13 +173,24 @@ def _select_columns(windows: Sequence[Cells]) -> list[list[str]]:
 
 
 def _explain_cells(windows: Sequence[Cells]) -> Iterator[str]:
-    yield "req/s counts successful requests; p50, p99 and max are latencies."
+    yield RATE_LEGEND
+    yield "p50, p99 and max are latencies."
+    if any(cells.p50 == _BLANK and cells.requests not in ("0", _BLANK) for cells in windows):
+        yield "A latency is a dash if no request succeeded."
     if _has_unanswered(windows):
         yield "Unanswered requests were overdue when the run ended."
     if any(text.startswith(">") for cells in windows for text in cells):
         yield "> marks a lower bound, because some requests failed or were never answered."
     if any(cells.requests.startswith(ESTIMATE_MARK) for cells in windows):
         yield ESTIMATE_LEGEND
+
+
+def _explain_phases(phases: Sequence[Cells], labels: Sequence[str]) -> Iterator[str]:
+    if any(cells.rate == _BLANK and cells.requests != _BLANK for cells in phases):
+        yield "req/s is a dash if the phase is too short."
+    yield "A request counts in the phase where it began or met a fault; req/s counts answers on arrival."
+    if any(AFFECTED in label for label in labels):
+        yield "Affected: without a leader, or in an outage."
 
 
 def _list_remarks(answer: Answer) -> Iterator[str]:
@@ -197,4 +211,7 @@ def _list_remarks(answer: Answer) -> Iterator[str]:
         yield "--all adds the details of each workload."
     is_divided = len(answer.timeline.segments) > 1
     if is_divided and any(load.count > 1 and not _has_phases(answer, load) for load in answer.loads):
-        yield f"{SEGMENTS_FILE} has the values of each phase of the run."
+        if answer.has_many_segments:
+            yield f"The run has too many phases to show; {SEGMENTS_FILE} has them."
+        else:
+            yield f"Phases are shown from {_MIN_PHASE_REQUESTS} requests; {SEGMENTS_FILE} always has them."

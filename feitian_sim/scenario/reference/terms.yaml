@@ -35,7 +35,7 @@ The platform's names:
     synonyms: [NodeManager, kubelet]
   JobMaster:
     meaning: The process that runs one job. A ServiceMaster runs one service.
-    synonyms: [ServiceMaster, ApplicationMaster]
+    synonyms: [(JobMaster), ServiceMaster, ApplicationMaster]
   Shennong:
     meaning: Monitoring, alarms and diagnosis.
     synonyms: [Prometheus]
@@ -92,7 +92,7 @@ Scenarios and results:
     meaning: A condition on a metric, listed under `expect`. It decides whether a run passes.
   explicit model:
     meaning: The default model, which simulates every message and every Paxos round.
-    synonyms: [explicit]
+    synonyms: [explicit, every message, explicit model (every message)]
   fact:
     meaning: >-
       A typed record of something that happened. Each kind of fact is a table of the results. Canonical facts make up
@@ -108,7 +108,7 @@ Scenarios and results:
   latency:
     meaning: >-
       The time from the start of a request to its answer, including waits and retries. The screens state it as p50, p99
-      and max.
+      and max, and as a dash if no request succeeded.
     synonyms: [response time]
   lost writes:
     meaning: >-
@@ -136,6 +136,9 @@ Scenarios and results:
     meaning: The description of a cluster, its systems, workloads, faults and expectations.
   seed:
     meaning: The number from which all random draws derive.
+  stall:
+    meaning: A time in which a workload sent requests, and none succeeded.
+    see: [oss.longest_pause_s, ots.longest_pause_s, ace.longest_pause_s]
   sweep:
     meaning: A study that runs a scenario with several values of its keys.
   throughput:
@@ -293,6 +296,7 @@ Labels of the screens:
   requests:
     meaning: >-
       The number of requests of a workload, including those that failed. For a workload of jobs, a request is a job.
+      A request counts in the phase in which it started, or in that of the last fault or operation that it met.
   failed:
     meaning: The number of requests that ended with an error or a timeout, after all retries.
     synonyms: [errors, error rate]
@@ -301,7 +305,8 @@ Labels of the screens:
     synonyms: [overdue]
   req/s:
     meaning: >-
-      Successful requests per simulated second. A dash in a phase means that the phase is too short to measure a rate.
+      Successful requests per simulated second in which the workload was active. Each counts when its answer arrives.
+      A dash in a phase means that the phase is too short to measure a rate.
     synonyms: [QPS, IOPS, TPS, RPS, ops/s, requests per second]
   p50:
     meaning: "The median latency: half of the requests took at most this long."
@@ -352,7 +357,7 @@ Labels of the screens:
 States in the timeline:
   chunks degraded:
     meaning: Some chunks have fewer replicas or shards than they should have.
-    synonyms: [under-replicated, replicas missing]
+    synonyms: [degraded chunks, under-replicated, replicas missing]
   repair delay:
     meaning: Pangu waits before it repairs, in case the lost server returns.
     see: [pangu.repair.delay]
@@ -386,7 +391,7 @@ States in the timeline:
   partitions unavailable:
     meaning: No worker serves some partitions of a table, so requests for their keys wait.
   partition outage:
-    meaning: No worker serves some partitions of a Fuxi service.
+    meaning: No worker serves some partitions of a Fuxi service. These are parts of its data, not of the network.
     see: [fuxi.partition_pause_s]
   no primary:
     meaning: A database has no member that can commit transactions.
@@ -447,7 +452,7 @@ Storage:
       The replica that holds a chunk's lease and orders its writes. In RDS, the member that executes transactions.
   repair:
     meaning: Restoring a lost shard, by copying or decoding.
-    synonyms: [re-replication, rebuild, backfill]
+    synonyms: [repair of chunks, re-replication, rebuild, backfill]
   replica:
     meaning: One full copy of a chunk. The replication factor is the number of copies of each chunk.
     synonyms: [replication factor, replication]
