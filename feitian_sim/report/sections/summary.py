@@ -38,7 +38,7 @@ def tabulate_summary(data: RunData) -> Table:
     for entry in data.answer.summary:
         quantity = quantities.get(entry.name)
         value, interval = format_value_and_interval(quantity) if quantity else (NOT_MEASURED, "")
-        if quantity and data.answer.sampled_loads and is_request_count(entry.name):
+        if quantity and quantity.value is not None and data.answer.sampled_loads and is_request_count(entry.name):
             value = format_count(quantity.value, is_estimate=True)
         cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
         rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))

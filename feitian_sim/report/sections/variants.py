@@ -116,9 +116,8 @@ def tabulate_intervals(table: VariantTable) -> Table:
     lines = []
     for row in table.rows:
         if any(value and value.interval for value in row.values):
-            cells = [
-                Cell(text) for text in format_intervals([value and value.interval for value in row.values], row.unit)
-            ]
+            intervals = [value.interval if value else None for value in row.values]
+            cells = [Cell(text) for text in format_intervals(intervals, row.unit)]
             lines.append(replace(_format_row(row)[0], cells=cells))
     return Table(
         title="95 % intervals of the means",
