@@ -230,12 +230,10 @@ def test_an_unknown_limit_is_rejected_with_the_closest_name():
         load_text(CELL + "check: {limits: {session: 5}}")
 
 
-@pytest.mark.parametrize(("options", "is_cut"), [([], True), (["--all"], False)])
-def test_all_prints_every_line_of_the_health(tmp_path, capsys, monkeypatch, options, is_cut):
+def test_the_screen_has_every_line_of_the_health(tmp_path, capsys, monkeypatch):
     problems = tuple(create_degraded("planted", f"problem {number}") for number in range(40))
     monkeypatch.setattr("feitian_sim.scenario.platform.wiring.diagnose_conditions", lambda _: problems)
     (tmp_path / "idle.yaml").write_text("name: idle\nduration: 1s\ncluster: {racks: 1, machines_per_rack: 1}")
-    invoke(["run", str(tmp_path / "idle.yaml"), "--no-figures", "-o", str(tmp_path), *options])
+    invoke(["run", str(tmp_path / "idle.yaml"), "--no-figures", "-o", str(tmp_path)])
     output = capsys.readouterr().out
-    assert ("more with --all" in output) == is_cut
-    assert ("problem 8" in output) != is_cut
+    assert all(f"problem {number}\n" in output for number in range(40))

@@ -16,12 +16,18 @@ from feitian_sim.report.figures.drawing.style import POLICY_STYLES
 from feitian_sim.report.figures.study.designs import DesignPlots, average_curves, combine_chances, draw_designs
 from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.formats.terminal import format_screen
+from feitian_sim.report.model import Text
 from feitian_sim.report.sections.design_rows import list_rows
 from tests.support.design_tables import create_assessment, create_loss, create_risk, create_table
 
 
 def read_cells(table: DesignTable, name: str) -> list[str]:
     return next(list(row.cells) for row in list_rows(table) if name in row.metrics)
+
+
+def list_summary_sentences(table: DesignTable) -> list[str]:
+    texts = [section for section in describe_assessment(table).sections if isinstance(section, Text)]
+    return [sentence for text in texts if text.is_summary for sentence in text.sentences]
 
 
 def test_the_table_has_one_unit_for_each_row():
@@ -52,7 +58,7 @@ def test_lost_data_comes_first_even_if_its_level_was_not_simulated():
         "rs-10-4": create_assessment(tolerated={"rack": 4, "zone": 0}),
     }
     table = create_table(designs, answer=("Choose full.",))
-    assert describe_assessment(table).answer.splitlines() == [
+    assert list_summary_sentences(table) == [
         "With rs-10-4, the loss of one zone destroys data.",
         "With full, after the loss of one rack, the repair stops because disks are full.",
         "Choose full.",
@@ -64,7 +70,7 @@ def test_lost_data_comes_first_even_if_its_level_was_not_simulated():
 @pytest.mark.parametrize(("is_unmapped", "reason"), [(True, "CRUSH finds no disk"), (False, "no other place")])
 def test_a_stalled_repair_has_its_reason_and_its_share(is_unmapped: bool, reason: str):
     loss = replace(create_loss("disk", 1, RepairOutcome.NO_PLACE), is_unmapped=is_unmapped)
-    answer = describe_assessment(create_table({"crush": create_assessment(incidents={"disk": (loss,)})})).answer
+    (answer,) = list_summary_sentences(create_table({"crush": create_assessment(incidents={"disk": (loss,)})}))
     assert reason in answer
     assert answer.endswith(": up to 50 % of the lost data waits for the replacement.")
 
@@ -109,7 +115,7 @@ def test_mean_and_worst_times_have_one_unit():
 
 def test_nothing_is_recommended_without_requirements():
     table = create_table({"pangu": create_assessment(), "copyset": create_assessment(4)})
-    assert describe_assessment(table).answer == ""
+    assert list_summary_sentences(table) == []
 
 
 @pytest.mark.parametrize("chances", [(1e-30, 0.5), (1e-18, 2e-15), (3.4e-11, 1e-10), (3e-9, 1e-7), (0.002, 1.0)])

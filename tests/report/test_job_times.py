@@ -157,5 +157,5 @@ def test_a_comparison_of_one_job_states_its_time_in_one_unit(tmp_path: Path) -> 
     path = write(tmp_path, [job("etl", "0s", {"t": task(1, "280s")})], duration="6m", fuxi={"model": "batched"})
     vary = {"load[0].jobs[0].tasks.t.time": ["280s", "320s"]}
     screen = " ".join(repr(feitian_sim.compare(path, vary=vary, runs=1, output=tmp_path / "out")).split())
-    assert re.search(r"Job completion time, mean: [\d.]+ (\w+) with time=280s; [\d.]+ \1 with time=320s", screen)
+    assert re.search(r"Mean job completion time [\d.]+ (\w+) [\d.]+ \1 ", screen)
     assert "throughput" not in screen.lower()

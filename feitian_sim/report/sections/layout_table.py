@@ -72,7 +72,7 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
         yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", "ratio", "pangu.burst_loss_ratio")
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")
     for level in ("disks", "servers", "racks", "power_domains"):
-        yield Row([f"Fill of {level.replace('_', ' ')}"])
+        yield Heading(f"Fill of {level.replace('_', ' ')}")
         yield from (_read_row(surveys, label, f"{level}.{field}", "ratio") for field, label in _QUANTILES.items())
         yield _read_row(surveys, "standard deviation", f"{level}.sd", "ratio")
 

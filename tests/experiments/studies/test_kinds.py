@@ -33,7 +33,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, 
 from feitian_sim.report.build import attach_diagnostics, build_report
 from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.formats.notebook import format_cell
-from feitian_sim.report.formats.terminal import format_screen
+from feitian_sim.report.formats.terminal import format_screen, format_summary
 from feitian_sim.report.model import Priority
 
 QUEUE = """\
@@ -251,8 +251,7 @@ def test_the_api_equals_the_command_and_gives_facts_and_a_report(
     assert printed == document["warnings"] == results.warnings == [str(warning.message) for warning in caught]
     assert all(warning.filename == __file__ for warning in caught)
     screen = " ".join(repr(results).split())
-    hidden = [text for text in printed if text not in screen]
-    assert not hidden or (len(hidden) < len(printed) and f"{len(hidden)} more with --all." in screen)
+    assert [text for text in printed if text not in screen] == []
     assert _results(document | {"directory": results.directory}) == _results(document)
     assert type(feitian_sim.load(results.directory)) is type(results)
     if site.case.fact:
@@ -370,7 +369,7 @@ def test_no_decision_depends_on_a_message_or_a_label(
         report = build_report(Path(document["directory"]))
         leading, trailing = attach_diagnostics(report, report.select(Priority.SHOWN))
         shown = [(each.code, each.severity, each.metrics) for each in (*leading, *trailing)]
-        decision = json.dumps(document[DECISIONS[kind]]) if kind in DECISIONS else report.answer
+        decision = json.dumps(document[DECISIONS[kind]]) if kind in DECISIONS else format_summary(report)
         return document["exit_code"], _unscramble(decision), shown
 
     expected = read_decisions(finished.document)
