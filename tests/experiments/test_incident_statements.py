@@ -9,7 +9,7 @@ from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
 from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
-from feitian_sim.report.sections import workloads as run_loads
+from feitian_sim.report.sections import estimates
 from feitian_sim.report.sections.workloads import describe_workloads, format_total
 from feitian_sim.runtime.segment_stats import WindowStats
 from feitian_sim.scenario import build, load
@@ -79,7 +79,7 @@ def test_requests_that_a_crash_loses_are_errors_and_the_oracle_reads_the_text(mo
     (requests,) = collect_answer(loaded, result).loads
     assert [stats.errors for stats in requests.segments] == [0, 21, 0]
     assert not list(check_summary(loaded, result))
-    monkeypatch.setattr(run_loads, "format_number", lambda count: str(count + 1))
+    monkeypatch.setattr(estimates, "format_number", lambda count: str(count + 1))
     assert "the error count of a segment differs from the facts" in dict(check_summary(loaded, result))
 
 

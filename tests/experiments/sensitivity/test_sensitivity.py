@@ -28,7 +28,7 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
     (tmp_path / "queue.yaml").write_text(QUEUE + "extends: product")
     monkeypatch.setitem(PRESETS, "product", tmp_path / "product.yaml")
     results = feitian_sim.sensitivity(tmp_path / "queue.yaml", runs=2, max_runs=13, output=tmp_path)
-    assert results.answer == (
+    assert " ".join(results.answer.split()) == (
         "Request response time, mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
         "+100 % if doubled. You did not state it: this fitted value is from the preset product. "
         "The largest gain is from load[0].service (100ms): -50 % if halved."
