@@ -96,7 +96,7 @@ def test_an_expected_failure_does_not_change_the_exit_code(
     assert "marks a failed expectation" in capsys.readouterr().out
     _extend(queue, _failure("20s"))
     assert invoke(arguments) == ExitCode.DONE
-    assert "The scenario predicts every failure" in capsys.readouterr().out
+    assert "runs, expected)" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(

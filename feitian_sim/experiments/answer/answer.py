@@ -22,7 +22,6 @@ from feitian_sim.experiments.answer.text import describe_cluster, describe_stora
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
-from feitian_sim.fuxi.job.metrics import list_failure_reasons
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
@@ -135,7 +134,7 @@ def answer_of(
     if len(timeline.segments) > MAX_SEGMENTS:
         loads = tuple(replace(load, segments=()) for load in loads)
     summary = select_summary([(loaded, values)], value_names(scenario.shown_metrics, loaded.metrics))
-    job_failures = Counter(list_failure_reasons(tables))
+    job_failures = _count_job_failures(tables)
     return Answer(
         question=" ".join((scenario.question or "").split()),
         timeline=timeline,
@@ -154,3 +153,12 @@ def answer_of(
         warmup_s=tables.warmup_s,
         duration_s=tables.duration_s,
     )
+
+
+def _count_job_failures(tables: Tables) -> Counter[str]:
+    """Return the number of failed jobs by reason. Fuxi is imported only if a job has ended."""
+    if not tables.count("fuxi.app_ended"):
+        return Counter()
+    from feitian_sim.fuxi.job.metrics import list_failure_reasons
+
+    return Counter(list_failure_reasons(tables))
