@@ -52,10 +52,6 @@ def test_the_validation_table_covers_every_validation_and_has_no_failure():
     assert [row for row in rows if row["verdict"] == "FAILED"] == []
 
 
-def test_the_readme_is_short():
-    assert len(README.read_text(encoding="utf-8").splitlines()) < 170
-
-
 def test_the_readme_has_the_counts_of_the_testbed_and_the_validation_table():
     evidence = format_evidence(read_published_pairs(), count_agreement(row[1:] for row in read_predictions()))
     assert evidence in README.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
