@@ -11,6 +11,7 @@ import pytest
 from feitian_sim.experiments.assessment.model import Assessment, Missing, RepairOutcome
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.pangu.survey.levels import QuorumSurvival
 from feitian_sim.report.commands.assessment import describe_assessment
 from feitian_sim.report.figures.drawing.style import POLICY_STYLES
 from feitian_sim.report.figures.study.designs import DesignPlots, average_curves, combine_chances, draw_designs
@@ -77,10 +78,11 @@ def test_a_stalled_repair_has_its_reason_and_its_share(is_unmapped: bool, reason
 
 def test_the_screen_names_too_much_data_and_a_limiting_quorum():
     small = create_assessment(4)
-    small = replace(small, survival=tuple(replace(level, limited_by=("pangu.master",)) for level in small.survival))
+    quorums = (QuorumSurvival(role="pangu.master", server_count=3, tolerated=1),)
+    small = replace(small, survival=tuple(replace(level, quorums=quorums) for level in small.survival))
     screen = " ".join(format_screen(describe_assessment(create_table({"a": create_assessment(), "b": small}))).split())
     assert screen.count("exceed") == screen.count("today's 200 TB exceed the usable 95 TB") == 1
-    assert "With b, one more failure can end the quorum of pangu.master" in screen
+    assert "quorum of 3 Pangu masters survives the loss of 1 machine or 1 rack" in screen
 
 
 def read_screen(*assessments: Assessment) -> str:

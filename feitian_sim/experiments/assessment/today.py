@@ -73,10 +73,7 @@ def _describe_survival(survival: Survival) -> str:
         return f"DESTROYS DATA: {format_quantity(survival.lost_ratio, 'ratio')} of it, on average"
     if survival.tolerated_available:
         return "destroys no data"
-    if stopped := [operation for operation in ("reads", "writes") if operation in survival.limited_by]:
-        return f"destroys no data, but stops {' and '.join(stopped)}"
-    # An import does not know where the real masters run.
-    return f"destroys no data, but can stop {' and '.join(survival.limited_by)}, as the scenario places them"
+    return f"destroys no data, but stops {' and '.join(survival.limited_by)}"
 
 
 def _describe_rebuild(losses: Sequence[UnitLoss], fill_limit: float) -> str:

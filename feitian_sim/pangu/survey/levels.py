@@ -21,6 +21,15 @@ from feitian_sim.paxos import Quorums
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class QuorumSurvival:
+    """How many units of a level the ``server_count`` servers of a ``role``, such as ``nuwa.server``, can lose."""
+
+    role: str
+    server_count: int
+    tolerated: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Survival:
     """How many of the ``unit_count`` units of a level can be lost at once, for the worst choice and before any repair."""
 
@@ -28,12 +37,14 @@ class Survival:
     unit_count: int
     #: Without loss of data.
     tolerated: int
-    #: While all data can be read, a new chunk can be placed, and every log keeps its quorums.
+    #: While all data can be read and a new chunk can be placed, both with at least ``pangu.min_pieces``.
     tolerated_available: int
-    #: What ends with one more: ``reads``, ``writes`` or a role such as ``nuwa.server``.
+    #: What ends with one more: ``reads``, ``writes`` or both.
     limited_by: tuple[str, ...]
     #: The mean share of the data that the loss of one unit destroys.
     lost_ratio: float
+    #: Of each replicated log. They do not limit ``tolerated_available``, which is of the data alone.
+    quorums: tuple[QuorumSurvival, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,11 +102,13 @@ def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: 
         if active_pieces > layout.scheme.data_count:
             blocking = Punctured(layout.replicas, layout.replicas - active_pieces)
             bounds["reads"] = min(tolerated, domain_losses(disks.rows, blocking, of_rows, count)[0])
+        of_logs = []
         for role, members in service.quorums.items():
             # A member keeps its log on one disk of its machine.
             of_members = of_servers.get(name, of_servers["machine"])[list(members)].tolist()
             quorums = service.custom_quorums.get(role) or Quorums()
-            bounds[role] = quorums.count_tolerated(tuple(range(len(members))), of_members)
+            spare = quorums.count_tolerated(tuple(range(len(members))), of_members)
+            of_logs.append(QuorumSurvival(role=role, server_count=len(members), tolerated=spare))
         available = min(bounds.values())
         survival = Survival(
             level=name,
@@ -104,6 +117,7 @@ def levels_of(layout: Layout, disks: Disks, service: Service, *, active_pieces: 
             tolerated_available=available,
             limited_by=tuple(what for what, bound in bounds.items() if bound == available),
             lost_ratio=min(1.0, one.expected_chunks / layout.chunks),
+            quorums=tuple(of_logs),
         )
         levels.append(survival)
     return levels[::-1]

@@ -131,23 +131,28 @@ def _has_row(table: DesignTable, *prefixes: str) -> bool:
 
 
 def _describe_quorums(table: DesignTable) -> str:
-    """Return the quorums that stop service before data is lost, with what stops at the same time; "" if none does."""
-    operations = ("reads", "writes")
-    limits = [
-        (column.name, limit)
-        for column in table.columns
-        for assessment in column.assessments
-        for level in (() if isinstance(assessment.survival, Missing) else assessment.survival)
-        if level.tolerated_available < level.tolerated and set(level.limited_by).difference(operations)
-        for limit in level.limited_by
-    ]
-    if not limits:
+    """Return the failures that the quorums of the masters and of Nuwa survive; "" if no design has a quorum."""
+    servers = {"pangu.master": "Pangu master", "nuwa.server": "Nuwa server"}
+    designs: dict[str, list[str]] = {}
+    for column in table.columns:
+        levels = column.assessments[0].survival if column.assessments else ()
+        losses: dict[str, list[str]] = {}
+        for level in () if isinstance(levels, Missing) else levels:
+            for quorum in level.quorums if level.level != "disk" and level.unit_count > 1 else ():
+                group = counted(quorum.server_count, servers[quorum.role])
+                losses.setdefault(group, []).append(counted(quorum.tolerated, name_level(level.level)))
+        clauses = [
+            f"the quorum of {group} survives the loss of {join_words(lost, 'or')}" for group, lost in losses.items()
+        ]
+        if clauses:
+            designs.setdefault("; ".join(clauses), []).append(column.name)
+    if not designs:
         return ""
-    designs, stopped = (list(dict.fromkeys(names)) for names in zip(*limits, strict=True))
-    scope = f"with {join_words(designs)}, " * (len(designs) < len(table.columns))
-    roles = join_words([name for name in stopped if name not in operations], "or")
-    also = "".join(f" It can also stop {name}." for name in stopped if name in operations)
-    return capitalize(f"{scope}one more failure can end the quorum of {roles}, as the scenario places the servers.{also}")
+    sentences = [
+        f"With {join_words(names)}, {text}." if len(designs) > 1 else f"{capitalize(text)}."
+        for text, names in designs.items()
+    ]
+    return " ".join(["Failures without an outage count only the data. Service also needs quorums.", *sentences])
 
 
 def _describe_data(table: DesignTable) -> str:

@@ -147,11 +147,26 @@ def test_a_machine_is_rebuilt_within_its_zone() -> None:
 def test_quorums_and_writes_limit_availability() -> None:
     """Three masters survive one loss. Three replicas on distinct racks can be written while three racks remain."""
     wide = list_survival(_load("racks: 6, machines_per_rack: 2", "masters: 3, dataset: {bytes: 10GB}"))["rack"]
-    assert (wide.tolerated, wide.tolerated_available) == (2, 1)
-    assert "pangu.master" in wide.limited_by
-    assert "writes" not in wide.limited_by
+    assert (wide.tolerated, wide.tolerated_available, wide.limited_by) == (2, 2, ("reads",))
+    assert {quorum.role: (quorum.server_count, quorum.tolerated) for quorum in wide.quorums}["pangu.master"] == (3, 1)
     tight = list_survival(_load("racks: 3, machines_per_rack: 2", "masters: 3, dataset: {bytes: 10GB}"))["rack"]
     assert (tight.tolerated, tight.tolerated_available, tight.limited_by) == (2, 0, ("writes",))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("settings", "machines"),
+    [
+        ("replicas: 3", 2),
+        ("replicas: 3, min_pieces: 2", 1),
+        ("replicas: 4, masters: 1", 3),
+        ("redundancy: rs-4-3", 3),
+        ("redundancy: rs-4-3, min_pieces: k+1", 2),
+    ],
+)
+def test_failures_without_an_outage_are_those_of_the_data(settings: str, machines: int) -> None:
+    survival = list_survival(_load("racks: 12, machines_per_rack: 1", f"{settings}, dataset: {{bytes: 10GB}}"))
+    assert survival["machine"].tolerated_available == machines
 
 
 @pytest.mark.slow
