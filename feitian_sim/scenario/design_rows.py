@@ -47,8 +47,9 @@ def _list_rows() -> Iterator[DesignRow]:
             label=f"{noun}s lost without loss of service",
             unit="",
             better="higher",
-            definition=f"The most {noun}s that can be lost at once while reads, writes and quorums continue, for the "
-            "worst choice and before any repair. Of several layouts, the lowest counts.",
+            definition=f"The most {noun}s that can be lost at once while all data can be read and new data can be "
+            "written, with at least `pangu.min_pieces`, for the worst choice and before any repair. Of several layouts, "
+            "the lowest counts. The quorums of the masters and of Nuwa do not count: the assumptions state them.",
         )
     yield DesignRow(
         name="design.usable_bytes",
@@ -139,9 +140,13 @@ def _list_rows() -> Iterator[DesignRow]:
         label="must move to switch, at least",
         unit="ratio",
         better="lower",
-        definition="The least that must be written to switch from today's design, over the bytes that it stores. It is "
-        "0 for today's design. This only satisfies the new design's rule. It does not buy the column's other rows, "
-        "which are for data that was written under that policy.",
+        definition="The data that must be written to get this design's layout, and with it the other values of its "
+        "column, as a share of the bytes that the current design stores. Satisfying the placement rule is not enough: "
+        "from `pangu` to `hdfs`, one of three replicas moves. Added machines get their share of the data; other disks, "
+        "another code or another chunk size need all data to be written. A change of the number of replicas keeps the "
+        "number of placement groups of the scenario as written. Later moves of `pangu.rebalance` do not count. If the "
+        "amount cannot be computed, as for many custom policies, the cell is an upper bound: up to 100 %, or more "
+        "with added replicas.",
     )
     yield DesignRow(
         name="design.growth_moved_bytes",

@@ -109,16 +109,23 @@ def _get_value(cell: Cell) -> float | None:
     return AtLeast(cell.value) if cell.is_lower_bound else cell.value
 
 
+def _holds(line: Expectation, cell: Cell) -> bool:
+    """Return whether a cell meets a requirement. An upper bound must meet it at both ends of its range."""
+    values = [_get_value(cell), 0.0] if cell.is_upper_bound else [_get_value(cell)]
+    return all(line.check({line.metric: value}).held for value in values)
+
+
 def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]]) -> str:
     """Return the requirement with the worst value that misses it; "" if it holds in every layout."""
     cells = [layout.get(line.metric, _ABSENT) for layout in layouts]
-    missed = [cell for cell in cells if not line.check({line.metric: _get_value(cell)}).held]
+    missed = [cell for cell in cells if not _holds(line, cell)]
     if not missed:
         return ""
     values = [value for cell in missed if (value := _get_value(cell)) is not None]
     if len(values) == len(missed):
         worst = max(values, key=lambda value: abs(value - line.limit))
-        found = f"it has {format_quantity(worst, line.unit)}"
+        bound = "up to " if any(cell.is_upper_bound for cell in missed) else ""
+        found = f"it has {bound}{format_quantity(worst, line.unit)}"
     else:
         found = next((CONSEQUENCES[cell.outcome] for cell in missed if cell.outcome in CONSEQUENCES), "it has no value")
     scope = f", and fails in {len(missed)} of {len(cells)} layouts" if len(cells) > 1 else ""

@@ -173,11 +173,13 @@ class Growth:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Migration:
-    """The least that must be written to switch from one design to another."""
+    """What must be written so that the data of one design has the layout of another."""
 
     written_bytes: int
     #: Over the bytes that today's design stores, redundancy included.
     written_ratio: float
+    #: Whether the amount could not be computed, so that it is that of writing everything.
+    is_upper_bound: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

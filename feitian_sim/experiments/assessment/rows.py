@@ -47,7 +47,7 @@ def list_cells(
     absent = Cell(value=None, reason="not measured in every layout")
     cells = {name: _combine(name, [layout.get(name, absent) for layout in layouts]) for name in names}
     if switch is not None:
-        cells[SWITCH] = _create_empty_cell(switch) if isinstance(switch, Missing) else Cell(value=switch.written_ratio)
+        cells[SWITCH] = _create_switch_cell(switch)
     return cells
 
 
@@ -143,6 +143,13 @@ def _find_worst_outcome(outcomes: Iterable[RepairOutcome | None]) -> RepairOutco
 
 def _create_empty_cell(missing: Missing) -> Cell:
     return Cell(value=None, outcome=missing.outcome, reason=missing.reason)
+
+
+def _create_switch_cell(switch: Migration | Missing) -> Cell:
+    if isinstance(switch, Missing):
+        return _create_empty_cell(switch)
+    reason = "the data to move cannot be computed for these two policies" if switch.is_upper_bound else ""
+    return Cell(value=switch.written_ratio, is_upper_bound=switch.is_upper_bound, reason=reason)
 
 
 def _list_empty_cells(missing: Missing, *names: str) -> _Cells:

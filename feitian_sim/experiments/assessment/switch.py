@@ -1,7 +1,7 @@
-"""The least data that must be written to switch from one design to another.
+"""The data that must be written to get the layout of another design.
 
-It starts from where today's pieces are, and counts those that the other design needs elsewhere. The other design's own
-layout is only one of many that it accepts, so the two layouts are never subtracted.
+Satisfying the other design's rule is not enough, because its risks and its capacity are those of its layout. Nor are the
+two layouts subtracted chunk by chunk: unless the policy hashes, any chunk may take the place of any other.
 """
 
 from __future__ import annotations
@@ -13,18 +13,26 @@ import numpy as np
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Migration, Missing
+from feitian_sim.experiments.assessment.overlap import (
+    encode_holders,
+    list_sets,
+    match_patterns,
+    match_sets,
+    number_repeats,
+)
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.placement.bulk import draw_below
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
 from feitian_sim.pangu.placement.own_rule import waive_power_domains
-from feitian_sim.pangu.placement.policy import Ints, Mask, is_vectorised, obeying
+from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, obeying
+from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy
 
 #: The rows of today's table that are examined. The standard error is then below 0.8 % of the stored bytes.
 _SAMPLE_ROWS = BLOCK_ROWS
-#: The most calls of a ``satisfied`` that has no bulk form, in one pass over the sample. They take about a second.
-_MAX_SINGLE_CHECKS = 200_000
+#: The rows of a table from which its sets of holders are listed.
+_LISTED_ROWS = 1 << 18
 #: The most pairs of a row and a group whose common servers are counted at once. This bounds the memory.
 _BLOCK_PAIRS = 1 << 22
 
@@ -35,12 +43,12 @@ def is_reencoded(old: Redundancy, new: Redundancy) -> bool:
 
 
 def measure_switch(today: Design, other: Design) -> Migration | Missing:
-    """Return the bytes to write so that today's data is stored as ``other`` requires.
+    """Return the bytes to write so that today's data has the layout of ``other``.
 
     - A new code or chunk size writes everything.
     - To a hashed policy: the pieces whose disk differs for the same keys; for a code, by position.
-    - To fixed groups: the pieces outside the nearest group.
-    - Otherwise: the fewest pieces that satisfy the new rule. Moves that only even out the disks are not counted.
+    - Otherwise: the fewest pieces after which the data is spread as under the new policy. See :func:`_count_kept`.
+    - If that cannot be computed: everything, and at least 100 %, as an upper bound.
 
     Added replicas count, and so do the pieces on a disk that ``other`` lacks. A disk stays if its machine's name, its
     number, its capacity and its speed do. Raises ScenarioError if the data of either design cannot be placed.
@@ -57,23 +65,14 @@ def measure_switch(today: Design, other: Design) -> Migration | Missing:
     if _is_placed_alike(today, other, new_numbers):
         return Migration(written_bytes=0, written_ratio=0.0)
     stream = Simulation(today.loaded.scenario.seed, today.run).stream("assessment.switch")
-    rows = _sample_rows(old, new, stream)
-    old_disks = old.disks[rows].astype(np.int64)
-    disks = new_numbers[old_disks]
-    servers = np.append(new.server_of, -1).astype(np.int64)[disks]
-    groups = _list_disk_groups(new)
-    if not new.policy.computes:
-        kept = _count_kept(new, servers) if groups is None else _find_nearest(disks, groups)[1]
-        if kept is None:
-            return Missing("the policy places no data that satisfies its own rule")
-        written = new.scheme.width - kept
-    elif groups is None:
-        targets = compute_locations(new.policy, new.view, new.scheme.width, len(rows))
-        written = _count_moves(servers, targets.astype(np.int64), new.scheme)
+    if new.policy.computes:
+        written_ratio = _measure_hashed_moves(old, new, new_numbers, stream)
+    elif (kept := _count_kept(old, new, new_numbers, stream)) is not None:
+        # The solver's last digits are noise, which would miss a requirement of 0.
+        written_ratio = round(max(0.0, new.scheme.width - kept) / old.scheme.width, 6)
     else:
-        written = _count_moves(disks, groups[_draw_keys(old, old_disks, len(groups), stream)], new.scheme)
-    piece_bytes = old.lengths[rows].max(axis=1).astype(np.int64)
-    written_ratio = int((piece_bytes * written).sum()) / (int(piece_bytes.sum()) * old.scheme.width)
+        bound_ratio = max(1.0, new.scheme.width / old.scheme.width)
+        return Migration(written_bytes=round(bound_ratio * stored_bytes), written_ratio=bound_ratio, is_upper_bound=True)
     return Migration(written_bytes=round(written_ratio * stored_bytes), written_ratio=written_ratio)
 
 
@@ -101,25 +100,61 @@ def _is_placed_alike(today: Design, other: Design, new_numbers: Ints) -> bool:
     new = other.runs.layout
     before = today.config
     after = other.config
+    old_policy = _unwrap(old.policy)
+    new_policy = _unwrap(new.policy)
+    has_same_options = type(old_policy) is type(new_policy) and old_policy.model_dump() == new_policy.model_dump()
     return (
-        (before.placement, before.spread, old.scheme.name) == (after.placement, after.spread, new.scheme.name)
-        and np.array_equal(new_numbers, np.arange(len(new.server_of)))
-        and all(
-            np.array_equal(getattr(old.view, level), getattr(new.view, level))
-            for level in ("rack", "power_domain", "zone")
-        )
+        (before.placement == after.placement or has_same_options)
+        and (before.spread, old.scheme.name) == (after.spread, new.scheme.name)
+        and _has_same_hardware(old, new, new_numbers)
     )
 
 
-def _sample_rows(old: Layout, new: Layout, stream: Stream) -> Ints:
-    """Return the numbers of the rows of today's table that stand for all."""
-    count = _SAMPLE_ROWS
-    if not is_vectorised(new.policy, "satisfied_many", "satisfied") and not new.policy.computes:
-        count = min(count, _MAX_SINGLE_CHECKS // (old.scheme.width * new.scheme.width))
+def _has_same_hardware(old: Layout, new: Layout, new_numbers: Ints) -> bool:
+    return np.array_equal(new_numbers, np.arange(len(new.server_of))) and all(
+        np.array_equal(getattr(old.view, level), getattr(new.view, level)) for level in ("rack", "power_domain", "zone")
+    )
+
+
+def _unwrap(policy: PlacementPolicy) -> PlacementPolicy:
+    return _unwrap(policy.inner) if isinstance(policy, PlacementWrapper) else policy
+
+
+def _is_built_in(layout: Layout) -> bool:
+    return not _unwrap(layout.policy).has_custom_rule
+
+
+def _is_scattered(layout: Layout) -> bool:
+    """Return whether the policy is known to use all sets of servers that share failure domains in the same way."""
+    return _is_built_in(layout) and not layout.policy.has_fixed_groups and not layout.policy.computes
+
+
+def _sample_rows(layout: Layout, stream: Stream) -> Ints:
+    """Return the numbers of the rows of a table that stand for all."""
+    row_count = len(layout.disks)
+    return np.arange(row_count) if row_count <= _SAMPLE_ROWS else draw_below(stream, _SAMPLE_ROWS, row_count)
+
+
+def _find_servers(layout: Layout, disks: Ints) -> Ints:
+    """Return the server of each of the layout's ``disks``; -1 stays -1."""
+    servers: Ints = np.append(layout.server_of, -1).astype(np.int64)[disks]
+    return servers
+
+
+def _measure_hashed_moves(old: Layout, new: Layout, new_numbers: Ints, stream: Stream) -> float:
+    """Return the share of today's bytes that must be written if the new policy computes the place of each chunk."""
+    groups = _list_disk_groups(new)
     # A policy that hashes single chunks takes the number of a row as its key.
-    if len(old.disks) <= count or (new.policy.computes and new.policy.disk_groups(new.view) is None):
-        return np.arange(min(count, len(old.disks)))
-    return draw_below(stream, count, len(old.disks))
+    rows = np.arange(min(_SAMPLE_ROWS, len(old.disks))) if groups is None else _sample_rows(old, stream)
+    old_disks = old.disks[rows].astype(np.int64)
+    disks = new_numbers[old_disks]
+    if groups is None:
+        targets = compute_locations(new.policy, new.view, new.scheme.width, len(rows))
+        written = _count_moves(_find_servers(new, disks), targets.astype(np.int64), new.scheme)
+    else:
+        written = _count_moves(disks, groups[_draw_keys(old, old_disks, len(groups), stream)], new.scheme)
+    piece_bytes = old.lengths[rows].max(axis=1).astype(np.int64)
+    return int((piece_bytes * written).sum()) / (int(piece_bytes.sum()) * old.scheme.width)
 
 
 def _list_disk_groups(layout: Layout) -> Ints | None:
@@ -152,41 +187,85 @@ def _count_moves(holders: Ints, targets: Ints, scheme: Redundancy) -> Ints:
     return moves
 
 
-def _number_repeats(rows: Ints) -> Ints:
-    """Return, for each entry, how often its value occurs earlier in its row."""
-    return np.column_stack([(rows[:, :column] == rows[:, [column]]).sum(axis=1) for column in range(rows.shape[1])])
-
-
 def _find_held(rows: Ints, holders: Ints) -> Mask:
     """Return which entries of ``rows`` are among the ``holders`` of their row. Each holder counts once."""
-    is_held: Mask = (rows[:, :, np.newaxis] == holders[:, np.newaxis, :]).sum(axis=2) > _number_repeats(rows)
+    is_held: Mask = (rows[:, :, np.newaxis] == holders[:, np.newaxis, :]).sum(axis=2) > number_repeats(rows)
     return is_held
 
 
 def _find_nearest(holders: Ints, groups: Ints) -> tuple[Ints, Ints]:
     """Return, for each row of ``holders``, the group that has the most of them, and how many it has."""
-    from scipy.sparse import csr_array
-
-    count = int(max(holders.max(), groups.max())) + 1
-
-    def encode(rows: Ints) -> csr_array:
-        # The second piece on a server matches only a second piece.
-        row, column = np.nonzero(rows >= 0)
-        features = (rows + count * _number_repeats(rows))[row, column]
-        shape = len(rows), count * max(holders.shape[1], groups.shape[1])
-        return csr_array((np.ones(len(row), dtype=np.int8), (row, features)), shape=shape)
-
-    members = encode(groups).T.tocsr()
+    holder_count = int(max(holders.max(), groups.max())) + 1
+    feature_count = holder_count * max(holders.shape[1], groups.shape[1])
+    members = encode_holders(groups, holder_count, feature_count).T.tocsr()
+    encoded = encode_holders(holders, holder_count, feature_count)
     step = max(1, _BLOCK_PAIRS // len(groups))
-    blocks = (encode(holders[first : first + step]) @ members for first in range(0, len(holders), step))
+    blocks = (encoded[first : first + step] @ members for first in range(0, len(holders), step))
     nearest = groups[np.concatenate([block.toarray().argmax(axis=1) for block in blocks])]
     return nearest, (_find_held(nearest, holders) & (nearest >= 0)).sum(axis=1)
 
 
-def _count_kept(new: Layout, holders: Ints) -> Ints | None:
-    """Return the most of each row of servers that can stay under a policy that does not hash; None if none is legal."""
-    policy = new.policy
-    view = new.view if policy.rule is not None else waive_power_domains(new.view, new.scheme.width)
+def _count_kept(old: Layout, new: Layout, new_numbers: Ints, stream: Stream) -> float | None:
+    """Return the mean pieces of a row that can stay under a policy that does not hash; None if that is unknown.
+
+    Between policies that scatter their data, only the patterns must change, such as two replicas on one rack. Otherwise
+    each set of holders must get its share of the data. In both cases each kind of disk must get its share too.
+    """
+    if _is_scattered(old) and _is_scattered(new):
+        old_servers = _find_servers(new, new_numbers[old.disks[_sample_rows(old, stream)]])
+        new_servers = new.server_of[new.disks[_sample_rows(new, stream)]].astype(np.int64)
+        kept = match_patterns(new.view, old_servers, new_servers)
+    else:
+        kept = _count_kept_in_sets(old, new, new_numbers, stream)
+    return None if kept is None else min(kept, _count_kept_by_load(old, new, new_numbers))
+
+
+def _count_kept_by_load(old: Layout, new: Layout, new_numbers: Ints) -> float:
+    """Return the mean pieces of a row that can stay if each kind of disk gets the share that it has in ``new``.
+
+    Disks are of one kind if both or neither are added, and if they and their machines, racks and zones are equally
+    large. Differences within a kind are chance, and no property of a design.
+    """
+    is_staying = new_numbers >= 0
+    old_pieces = np.bincount(new_numbers[is_staying], old.held[is_staying], len(new.server_of)) / len(old.disks)
+    new_pieces = new.held / len(new.disks)
+    view = new.view
+    is_old = np.isin(np.arange(len(new.server_of)), new_numbers)
+    domain_bytes = [np.bincount(domain, view.capacity_bytes)[domain] for domain in (view.rack, view.zone)]
+    of_servers = np.column_stack([view.capacity_bytes, *domain_bytes])
+    traits = np.column_stack([is_old, view.disk_list.capacity_bytes, of_servers[new.server_of]])
+    kinds = np.unique(traits, axis=0, return_inverse=True)[1].ravel()
+    return float(np.minimum(np.bincount(kinds, old_pieces), np.bincount(kinds, new_pieces)).sum())
+
+
+def _count_kept_in_sets(old: Layout, new: Layout, new_numbers: Ints, stream: Stream) -> float | None:
+    """Return the mean pieces of a row that can stay if a policy uses only some sets of holders; None if unknown."""
+    old_holders = new_numbers[old.disks[:_LISTED_ROWS]]
+    new_holders = new.disks[:_LISTED_ROWS].astype(np.int64)
+    # Groups of disks must also be dissolved within their machines.
+    if _list_disk_groups(old) is None and _list_disk_groups(new) is None:
+        old_holders = _find_servers(new, old_holders)
+        new_holders = _find_servers(new, new_holders)
+    old_sets = list_sets(old_holders)
+    new_sets = list_sets(new_holders)
+    if old_sets.is_complete and new_sets.is_complete and (kept := match_sets(old_sets, new_sets)) is not None:
+        return kept
+    if _has_same_hardware(old, new, new_numbers):
+        # Scattered data fills the nearest sets evenly. The way back moves the same pieces.
+        for scattered, restricted in ((old, new), (new, old)):
+            if _is_scattered(scattered) and _is_built_in(restricted):
+                nearest = _count_nearest(restricted, scattered.disks[_sample_rows(scattered, stream)].astype(np.int64))
+                return None if nearest is None else float(nearest.mean())
+    return match_sets(old_sets, new_sets) if old_sets.is_complete != new_sets.is_complete else None
+
+
+def _count_nearest(layout: Layout, disks: Ints) -> Ints | None:
+    """Return the most of each row of ``disks`` that one set of the layout's policy has; None if no set is legal."""
+    if (disk_groups := _list_disk_groups(layout)) is not None:
+        return _find_nearest(disks, disk_groups)[1]
+    holders = _find_servers(layout, disks)
+    policy = layout.policy
+    view = layout.view if policy.rule is not None else waive_power_domains(layout.view, layout.scheme.width)
     pools = policy.pools(view)
 
     def is_legal(rows: Ints) -> Mask:
@@ -196,12 +275,7 @@ def _count_kept(new: Layout, holders: Ints) -> Ints | None:
     groups = policy.groups_on(view, view.alive & (view.capacity_bytes > 0))
     if groups is not None and len(groups):
         return _find_nearest(holders, groups)[1]
-    if policy.has_fixed_groups:
-        # A user's policy need not list its groups. The layout shows them all, unless some occur only once.
-        groups, counts = np.unique(np.sort(new.server_of[new.disks[: 1 << 18]], axis=1), axis=0, return_counts=True)
-        if counts.min() > 1:
-            return _find_nearest(holders, groups.astype(np.int64))[1]
-    examples = new.server_of[new.disks[:_SAMPLE_ROWS]].astype(np.int64)
+    examples = layout.server_of[layout.disks[:_SAMPLE_ROWS]].astype(np.int64)
     examples = examples[is_legal(examples)]
     return _count_legal_holders(holders, examples, is_legal) if len(examples) else None
 

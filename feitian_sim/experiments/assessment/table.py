@@ -26,6 +26,8 @@ class Cell:
     #: At 95 %, over the layouts; None for one layout.
     interval: tuple[float, float] | None = None
     is_lower_bound: bool = False
+    #: The true value is between 0 and ``value``.
+    is_upper_bound: bool = False
     #: The worst outcome of the repairs behind the value, unless all succeeded.
     outcome: RepairOutcome | None = None
     reason: str = ""

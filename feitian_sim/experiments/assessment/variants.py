@@ -15,6 +15,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
+from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
@@ -52,7 +53,8 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     reasons = {}
     for point, variant in study.variants.items():
         try:
-            variants[point] = _locate_warnings(_derive(variant, allows_unbatched=allows_unbatched), request.overrides)
+            derived = _derive(variant, written.scenario, allows_unbatched=allows_unbatched)
+            variants[point] = _locate_warnings(derived, request.overrides)
         except PluginError:
             raise
         except ScenarioProblems as error:
@@ -127,7 +129,7 @@ def list_other_systems(scenario: Scenario) -> list[str]:
     ]
 
 
-def _derive(variant: Loaded, *, allows_unbatched: bool) -> Loaded:
+def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool) -> Loaded:
     """Return the variant with only Pangu, its reads and writes, and the recurring faults."""
     scenario = variant.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
@@ -136,6 +138,7 @@ def _derive(variant: Loaded, *, allows_unbatched: bool) -> Loaded:
         *WITHOUT_AXES,
         *(f"{section}=null" for section in ("check", "validation", *list_other_systems(scenario))),
         *("expect=[]", "show=[]", "operations=[]"),
+        *_keep_group_count(variant, written),
     ]
     if not (allows_unbatched and any(find_unbatched(scenario, variant.policies))):
         settings.append("pangu.model=batched")
@@ -148,6 +151,22 @@ def _derive(variant: Loaded, *, allows_unbatched: bool) -> Loaded:
     if len(loads) < len(written_loads):
         settings.append(format_replacement("load", loads))
     return reload(variant, *settings)
+
+
+def _keep_group_count(variant: Loaded, written: Scenario) -> list[str]:
+    """Return the override under which a variant has the placement groups that the ``written`` number of replicas gives.
+
+    A pool keeps its groups when its size changes. A code needs a new pool, which gets the default number.
+    """
+    before = written.pangu
+    after = variant.scenario.pangu
+    if before is None or after is None or before.scheme.is_code or after.scheme.is_code:
+        return []
+    is_imported = after.listed_groups is not None or after.imported_pools is not None
+    policy = variant.create_policy("pangu.placement")
+    if before.scheme.width == after.scheme.width or is_imported or not isinstance(policy, HashedGroupsPlacement):
+        return []
+    return [f"pangu.placement.groups={policy.count_groups(variant.scenario.cluster.disk_count, before.scheme.width)}"]
 
 
 def _locate_warnings(variant: Loaded, given: Sequence[str]) -> Loaded:

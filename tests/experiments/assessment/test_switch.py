@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Sequence
-from itertools import combinations, combinations_with_replacement
 from pathlib import Path
 
 import numpy as np
 import pytest
+from scipy.optimize import linear_sum_assignment
 
+import feitian_sim
 from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.study import Assess
 from feitian_sim.experiments.assessment.switch import measure_switch
+from feitian_sim.experiments.assessment.variants import load_designs
+from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.scenario import load
 
 pytestmark = pytest.mark.slow
@@ -71,18 +74,27 @@ def create(tmp_path: Path) -> Create:
         (["pangu.placement=hdfs", "pangu.max_pieces=1500"], ["pangu.dataset.bytes=2TB"], 1 / 3),
         (["pangu.placement=hdfs"], ["pangu.replicas=4"], 2 / 3),
         (["pangu.placement=hdfs"], ["pangu.replicas=2"], 0),
-        ([], ["pangu.placement=hdfs"], 0),
-        (["pangu.placement=copyset"], ["pangu.placement=random"], 0),
+        ([], ["pangu.placement=hdfs"], 1 / 3),
+        ([], ["pangu.placement=rack-spread"], 0),
+        (["pangu.placement=two-choices"], ["pangu.placement=available-space"], 0),
+        (["pangu.placement=copyset"], ["pangu.placement={kind: copyset, scatter_width: 4}"], 0),
+        (["pangu.replicas=2"], ["pangu.placement=hdfs", "pangu.replicas=3"], 1 / 2),
+        ([CODE], [CODE, "pangu.placement=hdfs"], 0),
         ([], ["pangu.replicas=5"], 2 / 3),
         # Five pieces for three, against nine replicas.
         ([], [CODE], 5 / 9),
         ([CODE], [], 9 / 5),
         ([], ["pangu.chunk_size=500MB"], 1),
-        ([], ["cluster.racks=7"], 0),
+        ([], ["cluster.racks=7"], 1 / 7),
+        ([], ["cluster.machines_per_rack=3"], 1 / 3),
+        ([], ["cluster.machine.disks=4"], 1 / 2),
+        ([CODE], [CODE, "cluster.racks=8"], 1 / 4),
+        # The replica that must leave its rack goes to the new one.
+        (["pangu.placement=hdfs"], ["cluster.racks=7"], 1 / 3),
+        ([], ["cluster.racks=8", "pangu.replicas=2"], 1 / 6),
         ([], ["cluster.racks=5"], 1 / 6),
         ([], ["cluster.machine.disks=1"], 1 / 2),
         ([], ["cluster.machine.disk.capacity=2TB"], 1),
-        ([], ["pangu.placement=own.py:NotOnFirst"], 1 / 12),
         (["pangu.placement=own.py:Ring"], ["pangu.placement={kind: 'own.py:Ring', step: 6}"], 1 / 3),
     ],
 )
@@ -130,32 +142,105 @@ def test_a_changed_hash_moves_what_its_groups_do(create: Create, change: str, pi
 
 
 @pytest.mark.parametrize(
-    ("old", "new"),
+    ("old", "new", "ratio"),
     [
-        ([], ["pangu.placement=hdfs"]),
-        ([], ["cluster.zones=3"]),
-        ([], ["cluster.zones=2", "pangu.replicas=4"]),
-        ([], ["pangu.placement={kind: cell, cell_size: 6}"]),
-        (["pangu.replicas=4"], ["pangu.placement={kind: cell, cell_size: 6}"]),
-        ([], ["pangu.placement={kind: node-group, machine_window: 4}"]),
-        ([], ["pangu.placement=copyset"]),
-        ([], ["pangu.placement=own.py:Thirds"]),
-        ([CODE], [CODE, "pangu.placement=copyset"]),
-        ([CODE, "pangu.spread={machine: 2}"], [CODE, "cluster.zones=3", "pangu.spread={zone: 2, machine: 2}"]),
+        # Three random machines are on three racks with a chance of 10/11 * 8/10.
+        ("pangu.placement=pangu", "pangu.placement=random", 3 / 11 / 3),
+        ("pangu.placement=random", "pangu.placement=pangu", 3 / 11 / 3),
+        ("pangu.placement=hdfs", "pangu.placement=random", 8 / 11 / 3),
+        # Of the 20 sets of three racks, 8 are in three zones.
+        ("cluster.zones=1", "cluster.zones=3", 12 / 20 / 3),
     ],
 )
-def test_rules_and_groups_against_brute_force(create: Create, old: Sequence[str], new: Sequence[str]) -> None:
-    today = create("pangu.placement=random", "pangu.dataset.bytes=150GB", *old)
-    other = create("pangu.dataset.bytes=150GB", *new)
-    layout = other.runs.layout
-    choose = combinations_with_replacement if "machine: 2" in new[-1] else combinations
-    legal = [row for row in choose(range(12), layout.scheme.width) if layout.policy.satisfied(layout.view, row)]
-    if "copyset" in new[-1]:
-        legal = layout.policy.groups_on(layout.view, layout.view.alive).tolist()
-    if "Thirds" in new[-1]:
-        legal = [(first, first + 4, first + 8) for first in range(4)]
-    rows = today.runs.layout.servers()
-    wanted = np.array([[Counter(row)[server] for server in range(12)] for row in legal])
-    fewest = sum((wanted - np.bincount(row, minlength=12)).clip(0).sum(axis=1).min() for row in rows)
-    assert fewest > 0 or "hdfs" in new[-1]
-    assert measure_switch(today, other).written_ratio == pytest.approx(fewest / rows.size, abs=1e-9)
+def test_patterns_that_arise_by_chance(create: Create, old: str, new: str, ratio: float) -> None:
+    designs = (create(setting, "pangu.dataset.bytes=4TB") for setting in (old, new))
+    assert measure_switch(*designs).written_ratio == pytest.approx(ratio, abs=0.01)
+
+
+def _match_chunks(today: Design, other: Design) -> float:
+    """Return the share to write in the best assignment of today's chunks to the rows of the other layout."""
+    old, new = (design.runs.layout.servers() for design in (today, other))
+    common = (old[:, np.newaxis, :, np.newaxis] == new[np.newaxis, :, np.newaxis, :]).sum(axis=(2, 3))
+    return float(new.size - common[linear_sum_assignment(common, maximize=True)].sum()) / old.size
+
+
+CELL = "pangu.placement={kind: cell, cell_size: 6}"
+COPYSET = "pangu.placement=copyset"
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ([], [COPYSET]),
+        ([COPYSET], []),
+        ([COPYSET], ["pangu.placement=hdfs"]),
+        ([COPYSET], ["pangu.placement={kind: copyset, scatter_width: 8}"]),
+        ([COPYSET], [COPYSET, "cluster.racks=7"]),
+        ([COPYSET], ["pangu.placement=tiered"]),
+        ([CELL], ["pangu.placement={kind: node-group, machine_window: 4}"]),
+        (["pangu.replicas=4"], [CELL]),
+        ([CELL], []),
+        ([], ["pangu.placement=own.py:Thirds"]),
+        (["pangu.placement=own.py:Thirds"], []),
+        ([], ["pangu.placement=own.py:NotOnFirst"]),
+        ([CODE], [CODE, COPYSET]),
+    ],
+)
+def test_sets_against_the_best_assignment_of_chunks(create: Create, old: Sequence[str], new: Sequence[str]) -> None:
+    today = create(*old)
+    other = create(*new)
+    migration = measure_switch(today, other)
+    assert migration.written_ratio == pytest.approx(_match_chunks(today, other), abs=0.02)
+    assert migration.written_ratio > 1 / 12
+
+
+@pytest.mark.parametrize(("policy", "partners"), [("copyset", 4), ("cell", 11)])
+def test_groups_are_formed_and_dissolved_on_a_large_cluster(create: Create, policy: str, partners: int) -> None:
+    """One replica stays. Each of the three pairs of a scattered chunk is in one group with a chance of partners / 297."""
+    settings = "cluster.racks=100", "cluster.machines_per_rack=3", "pangu.dataset.bytes=5TB"
+    scattered = create(*settings)
+    grouped = create(*settings, f"pangu.placement={policy}")
+    for designs in ((scattered, grouped), (grouped, scattered)):
+        assert measure_switch(*designs).written_ratio == pytest.approx((2 - 3 * partners / 297) / 3, abs=0.005)
+
+
+def test_a_requirement_on_the_data_to_move_keeps_the_current_design(create: Create, tmp_path: Path) -> None:
+    """The custom policy uses more sets of machines than its layout shows, so nothing is known about them."""
+    path = tmp_path / "choice.yaml"
+    path.write_text(
+        "extends: base.yaml\ncluster: {racks: 8, machines_per_rack: 3}\npangu: {dataset: {bytes: 100GB}}\n"
+        "expect: [design.switch_ratio < 1%, design.switch_ratio <= 100%]\n"
+        "variants: {pangu: {}, hdfs: {pangu.placement: hdfs}, own: {pangu.placement: 'own.py:NotOnFirst'}}\n"
+    )
+    results = feitian_sim.assess(path, quick=True, incidents=["disk"], output=tmp_path)
+    cells = [column.cells["design.switch_ratio"] for column in results.designs.columns]
+    assert [cell.value for cell in cells] == pytest.approx([0, 1 / 3, 1], abs=1e-4)
+    assert [cell.is_upper_bound for cell in cells] == [False, False, True]
+    assert results.recommended == ["pangu"]
+    assert results.missed["own"] == ["design.switch_ratio < 1%: it has up to 100 %"]
+
+
+def test_an_upper_bound_covers_added_replicas(create: Create) -> None:
+    small = "pangu.dataset.bytes=50GB"
+    migration = measure_switch(create(small), create(small, "pangu.placement=own.py:NotOnFirst", "pangu.replicas=4"))
+    assert (migration.is_upper_bound, migration.written_ratio) == (True, pytest.approx(4 / 3))
+
+
+@pytest.mark.parametrize("placement", ["crush", "rendezvous", "{kind: crush, balancer: false}"])
+def test_a_change_of_replicas_keeps_the_groups(tmp_path: Path, placement: str) -> None:
+    """36 disks have 1,024 groups by default with three replicas, 2,048 with two, and 512 with a code of six pieces."""
+    path = tmp_path / "pool.yaml"
+    path.write_text(
+        "name: pool\nduration: 1h\ncluster: {racks: 6, machines_per_rack: 1, machine: {disks: 6}}\n"
+        f"pangu: {{placement: {placement}, dataset: {{bytes: 100GB}}}}\n"
+        "variants: {two: {pangu.redundancy: replicas-2}, three: {}, six: {pangu.replicas: 6}, "
+        "code: {pangu.redundancy: rs-4-2}, stated: {pangu.replicas: 2, pangu.placement.groups: 64}}\n"
+    )
+    study = load_designs(StudyRequest(scenario=path, params=Assess()), allows_unbatched=False)
+    designs = [Design(loaded) for loaded in study.variants.values()]
+    counts = [
+        design.loaded.create_policy("pangu.placement").count_groups(36, design.config.scheme.width) for design in designs
+    ]
+    assert counts == [1024, 1024, 1024, 512, 64]
+    # Only the balancer moves anything.
+    assert measure_switch(designs[1], designs[0]).written_ratio <= (0.03 if placement == "crush" else 0)
