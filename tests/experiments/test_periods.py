@@ -115,6 +115,27 @@ def test_each_kind_of_trigger_has_its_own_targets_and_end():
     assert list_trigger_starts_s(tables) == [10, 30, 35, 50, 60, 70, 80]
 
 
+@pytest.mark.parametrize(
+    ("kind", "targets", "name", "text"),
+    [
+        ("machine-loss", "r1/m0,r1/m1", "rack r1 lost", "all machines of rack r1 are lost with their data"),
+        ("machine-crash", "r0/m0,r0/m1,r1/m0,r1/m1", "zone z0 crash", "all machines of zone z0 crash"),
+        ("machine-crash", "r1/m0,r1/m1,r2/m0,r2/m1", "racks r1 and r2 crash", "all machines of racks r1, r2 crash"),
+        ("rack-power-loss", "r2,r3", "zone z1 power loss", "all racks of zone z1 lose power"),
+        ("machine-crash", "r1/m0,r1/m1,r2/m0", "r1/m0 and 2 more crash", "machines r1/m0, r1/m1, r2/m0 crash"),
+    ],
+)
+def test_a_fault_that_fills_racks_or_zones_is_named_after_them(kind, targets, name, text):
+    machines = [f"r{rack}/m{machine}" for rack in range(4) for machine in range(2)]
+    facts = {
+        "faults.started": {"time_s": [10.0], "fault": ["a"], "kind": [kind], "target": [targets]},
+        "hardware.disk_use": {"time_s": [0.0] * 8, "machine": machines},
+        "hardware.zone_installed": {"time_s": [0.0, 0.0], "zone": ["z0", "z1"], "racks": ["r0 r1", "r2 r3"]},
+    }
+    (trigger,) = list_triggers(create_tables(facts))
+    assert (trigger.name, trigger.text) == (name, text)
+
+
 def test_a_release_of_a_web_application_is_a_trigger_until_its_own_end():
     facts = {
         "ace.release_started": {"time_s": [10.0, 20.0, 50.0], "application": ["a", "b", "a"], "version": ["2"] * 3},

@@ -9,6 +9,7 @@ from math import inf
 from operator import attrgetter
 from types import SimpleNamespace
 
+from feitian_sim.experiments.answer.failure_domains import FailureDomains, WholeDomains
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
 from feitian_sim.kernel.measures.incident import Effect, Trigger
@@ -90,9 +91,10 @@ def list_triggers(
     ``descriptions``: by full name, the text for a target of a fault that has one. ``faults``: those of the scenario,
     from which a text takes the severity of a fault and the role of its target.
     """
+    domains = FailureDomains(run)
     triggers = [
-        *_list_faults(run, descriptions or {}, faults),
-        *_list_operations(run),
+        *_list_faults(run, descriptions or {}, faults, domains),
+        *_list_operations(run, domains),
         *_list_rollouts(run),
         *_list_releases(run),
         *_list_crowds(run),
@@ -110,19 +112,32 @@ def _create_trigger(effect: Effect, kind: str, *, name: str, text: str, start_s:
     return Trigger(name=name, effect=effect, kind=kind, text=text, start_s=start_s, end_s=None if end_s == inf else end_s)
 
 
-def _name(kind: str, targets: Sequence[str]) -> str:
-    first, *others = dict.fromkeys(targets)
+def _name_level(whole: WholeDomains) -> str:
+    return f"{whole.level}s" if whole.names[1:] else whole.level
+
+
+def _name(kind: str, targets: Sequence[str], whole: WholeDomains | None) -> str:
+    first, *others = whole.names if whole else dict.fromkeys(targets)
     subject = f"{first} and {len(others):,} more" if others[1:] else " and ".join([first, *others])
+    if whole:
+        subject = f"{_name_level(whole)} {subject}"
     name = _NAMES[kind].format(subject) if kind in _NAMES else f"{subject} {kind.replace('-', ' ')}"
     return name.strip()
 
 
-def _describe(kind: str, targets: Sequence[str]) -> str:
-    names = list(dict.fromkeys(targets))
+def _describe(kind: str, targets: Sequence[str], whole: WholeDomains | None) -> str:
+    names = list(whole.names if whole else dict.fromkeys(targets))
     subject = ", ".join(names[:_MAX_NAMES]) or "the cluster"
     if len(names) > _MAX_NAMES:
         subject += f" and {len(names) - _MAX_NAMES:,} more"
-    return _PHRASES[kind][len(names) > 1].format(subject) if kind in _PHRASES else f"{kind} on {subject}"
+    if whole:
+        subject = f"all {whole.members} of {_name_level(whole)} {subject}"
+    if kind not in _PHRASES:
+        return f"{kind} on {subject}"
+    singular, plural = _PHRASES[kind]
+    if whole:
+        return plural.replace(f"{whole.members} {{}}", "{}").format(subject)
+    return (plural if names[1:] else singular).format(subject)
 
 
 def _list_details(fault: Fault) -> list[str]:
@@ -132,7 +147,9 @@ def _list_details(fault: Fault) -> list[str]:
     return [*(f"{position} of {role}" for position, role in roles.items() if role), *format_severity(fault)]
 
 
-def _list_faults(run: Tables, descriptions: Mapping[str, str], faults: Sequence[Fault]) -> Iterator[Trigger]:
+def _list_faults(
+    run: Tables, descriptions: Mapping[str, str], faults: Sequence[Fault], domains: FailureDomains
+) -> Iterator[Trigger]:
     details = {
         fault.name or f"f{position}-{short_kind(getattr(fault, 'kind', type(fault).__name__))}": _list_details(fault)
         for position, fault in enumerate(faults)
@@ -143,22 +160,24 @@ def _list_faults(run: Tables, descriptions: Mapping[str, str], faults: Sequence[
     for (name, kind, start_s), windows in injections.items():
         # A fault that acts on its targets together records them as one list.
         targets = [target for window in windows for target in window.target.split(",")]
-        text = _describe(kind, [descriptions.get(target, target) for target in targets])
+        whole = domains.find_whole(targets)
+        text = _describe(kind, [descriptions.get(target, target) for target in targets], whole)
         end_s = max(window.end_s for window in windows)
         if details.get(name):
             text += f" ({', '.join(details[name])})"
-        short_name = _name(kind, targets)
+        short_name = _name(kind, targets, whole)
         yield _create_trigger(Effect.FAULT, kind, name=short_name, text=text, start_s=start_s, end_s=end_s)
 
 
-def _list_operations(run: Tables) -> Iterator[Trigger]:
+def _list_operations(run: Tables, domains: FailureDomains) -> Iterator[Trigger]:
     orders: defaultdict[tuple[str, str, float], list[str]] = defaultdict(list)
     for request in _iterate_starts(run, trigger_times.OPERATION_REQUESTED):
         orders[request.operation, request.action, request.start_s].append(request.machine)
     for (_, action, start_s), machines in orders.items():
-        text = _describe(action, machines)
+        whole = domains.find_whole(machines)
+        text = _describe(action, machines, whole)
         end_s = start_s if action == "add" else max(_find_drain_end_s(run, machine, start_s) for machine in machines)
-        name = _name(action, machines)
+        name = _name(action, machines, whole)
         yield _create_trigger(Effect.OPERATION, action, name=name, text=text, start_s=start_s, end_s=end_s)
 
 
