@@ -8,7 +8,7 @@ import pytest
 from feitian_sim.experiments.answer import loads
 from feitian_sim.report.data import curves, run_curves
 from feitian_sim.report.data.latency_samples import LatencySample
-from feitian_sim.report.figures.run import goodput, repair
+from feitian_sim.report.figures.run import goodput
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.tools.accuracy.figures import check_figures
@@ -137,7 +137,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         ((_SMALL, _PAUSE, _IMPATIENT), goodput, "counts", np.flip, "differs from the requests that ended"),
         (
             (_CRASH, "duration=100s"),
-            repair,
+            run_curves,
             "copy_rate",
             lambda rates: np.roll(rates, 30),
             "shows bytes that no disk wrote",

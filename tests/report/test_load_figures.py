@@ -49,7 +49,7 @@ def test_two_failovers_are_two_bars_and_two_marks(group):
     assert all(0 < end_s - start_s < 4 for start_s, end_s in bars)
     marks = [row for row in drawing.rows if row[0] == "marks"]
     assert [row[6:] for row in marks] == [(4, 6), (8, 10)]
-    assert all(row[1].endswith("process kill") for row in marks)
+    assert all(row[1].endswith(" killed") for row in marks)
     assert [panel.name for panel in drawing.time_plot.panels] == ["puts", "latency of puts"]
 
 
@@ -70,6 +70,12 @@ def test_two_short_repairs_are_two_short_bars(tmp_path):
     assert start_s == pytest.approx([60, 3600], abs=1)
     assert np.sum(end_s - start_s) == pytest.approx(results.metrics["pangu.restore_after_detection_s"])
     assert {row[0] for row in drawing.rows} == {"states", "redundancy", "repair", "marks"}
+    # The bins are a minute wide, but no traffic is drawn after the last repair, and no byte is lost.
+    x, y = np.array([(row[2], row[4]) for row in drawing.rows if row[0] == "repair"]).T
+    assert x[np.flatnonzero(y)[-1] + 1] == pytest.approx(end_s[-1])
+    assert np.diff(x) @ y[:-1] == pytest.approx(
+        results.table("hardware.transferred").query("purpose == 'repair'")["bytes"].max()
+    )
 
 
 def test_a_lone_job_has_a_gantt_chart_and_no_distribution(tmp_path):

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.requests import collect_loads, measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel.measures.incident import Trigger
+from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
 from feitian_sim.kernel.measures.plugin_metrics import PluginSample
 from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
@@ -31,6 +32,7 @@ from feitian_sim.report.data.series import (
     held,
     step_series,
     window_largest,
+    window_of,
 )
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, round_window_s
 
@@ -193,7 +195,10 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> 
         curves.request_rates[load] = trace_rate(requests, answered, own)
         curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
         if _OPERATION in kinds or not kinds:
-            curves.byte_rates[load] = _trace_bytes(run, load)
+            # Requests that are shorter than a window make bytes as noisy as answers. Longer ones show their progress.
+            fine = _divide_run(run, _FINE_WINDOWS)
+            is_brief = answered.any() and np.median(requests.lasted_s(answered)) < fine[1]
+            curves.byte_rates[load] = _trace_bytes(run, load, own if is_brief else fine)
         if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
             curves.achieved_per_s[load] = stats.rate_per_s
         if count > 1:
@@ -209,11 +214,27 @@ def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Serie
 def trace_repair(run: Tables) -> Series:
     """Return the steps of the bytes per second that repairs wrote."""
     windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
-    return step_series(windows, [copy_rate(run, "repair", windows)])
+    rates = copy_rate(run, "repair", windows)
+    repairs = [period for period in build_timeline(run).periods if period.effect is Effect.REPAIR]
+    if not repairs or CHOSEN_WINDOW_S.get() is not None:
+        return step_series(windows, [rates])
+    start_s = min(period.start_s for period in repairs)
+    end_s = max(period.end_s or run.duration_s for period in repairs)
+    return _confine_rates(windows, rates, start_s, end_s)
 
 
-def _trace_bytes(run: Tables, load: str) -> Series:
-    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+def _confine_rates(windows: Floats, rates: Floats, start_s: float, end_s: float) -> Series:
+    """Return steps in which the bytes of the windows around ``start_s`` and ``end_s`` move only between these times."""
+    steps_s = np.union1d(windows, np.clip([start_s, end_s], windows[0], windows[-1]))
+    window = window_of(steps_s[:-1], windows)
+    active_ratios = (np.diff(np.clip(windows, start_s, end_s)) / np.diff(windows))[window]
+    is_active = (steps_s[:-1] >= start_s) & (steps_s[:-1] < end_s)
+    confined = np.divide(rates[window] * is_active, active_ratios, out=rates[window], where=active_ratios > 0)
+    return step_series(steps_s, [confined])
+
+
+def _trace_bytes(run: Tables, load: str, windows: Floats) -> Series:
+    windows = align_to_samples(run, windows)
     done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
     moved = operation_rate(run, done, rows(run.columns("pangu.progress"), load=load), windows)
     return add_sampling_error(step_series(windows, [moved]), done, "size_bytes")

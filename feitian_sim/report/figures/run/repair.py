@@ -5,14 +5,14 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.data.byte_rates import copy_rate
+from feitian_sim.report.data.run_curves import trace_repair
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, average_steps, peaks, step_series, window_of
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale, rate
-from feitian_sim.report.figures.run.operations import byte_windows, sampled, window_edges
+from feitian_sim.report.figures.run.operations import sampled, window_edges
 
 _RATE = SeriesStyle(GREEN, SOLID)
 _BACKLOG = SeriesStyle(VERMILLION, DASHED)
@@ -46,8 +46,7 @@ def repaired(data: RunData) -> bool:
 
 def repair_panel(builder: FigureBuilder, data: RunData) -> None:
     """The panel of repair throughput."""
-    windows = byte_windows(data)
-    series = average_steps([step_series(windows, [copy_rate(run, "repair", windows)]) for run in data.runs])
+    series = average_steps([trace_repair(run) for run in data.runs])
     panel = builder.panel("repair", time_scale(data), rate(series.largest), "repair traffic")
     panel.line("repair", series, _RATE, steps=True)
     panel.axes.set_ylim(bottom=0)
