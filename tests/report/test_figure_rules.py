@@ -10,12 +10,13 @@ import pytest
 from matplotlib.axis import Axis
 from matplotlib.colors import same_color
 from matplotlib.lines import Line2D
+from matplotlib.text import Text
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.report.build import build_report
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder
-from feitian_sim.report.figures.drawing.style import BLUE, SeriesStyle
+from feitian_sim.report.figures.drawing.style import BLUE, LABEL_POINTS, SeriesStyle
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run import FIGURES, SUBJECTS
 from feitian_sim.report.figures.study.catalogue import draw_study
@@ -57,6 +58,8 @@ def violations(drawing: Drawing) -> list[str]:
         # The caps of error bars have no legend.
         points = [line for line in axes.lines if line.get_linestyle() == "None" and line.get_marker() not in "_|"]
         found += [f"marker {symbol(line)} is not in the legend" for line in points if symbol(line) not in named]
+    texts = [text for text in drawing.findobj(Text) if text.get_text()]
+    found += [f"{text.get_text()} is too small" for text in texts if text.get_fontsize() < LABEL_POINTS]
     return [f"{drawing.name}: {text}" for text in found]
 
 

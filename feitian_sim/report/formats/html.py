@@ -80,6 +80,7 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
         answers=answers,
         tile_groups=[list(tiles) for _, tiles in groupby(report.tiles, key=attrgetter("group"))],
         tiles_per_row=_count_tiles_per_row(len(report.tiles)),
+        has_many_tiles=len(report.tiles) > 2 * _MAX_TILES_PER_ROW,
         lead_figures=lead_figures,
         grid=lay_out_racks(cluster) if cluster else None,
         console_file=CONSOLE_FILE if has_console else "",

@@ -18,7 +18,7 @@ from feitian_sim.report.figures.drawing.units import Scale, scale_of
 if TYPE_CHECKING:
     from feitian_sim.report.data.series import Floats
     from feitian_sim.report.figures.drawing.builder import Drawing
-    from feitian_sim.report.figures.drawing.time_plot import TimeLine, TimePanel
+    from feitian_sim.report.figures.drawing.time_plot import Span, TimeLine, TimePanel
 
 #: Significant digits in the page. The hover shows three of a value, and whole numbers are kept whole.
 _VALUE_DIGITS = 7
@@ -46,9 +46,7 @@ def format_time_plot(drawing: Drawing) -> Markup:
         "start": plot.start_s,
         "end": plot.end_s,
         "panels": [_describe_panel(panel) for panel in plot.panels],
-        "spans": [
-            {"kind": span.kind, "label": span.label, "start": span.start_s, "end": span.end_s} for span in plot.spans
-        ],
+        "spans": [_describe_span(span) for span in plot.spans],
     }
     text = htmlsafe_json_dumps(record, separators=(",", ":"), allow_nan=False)
     return _ELEMENT.format(title=drawing.title, name=drawing.name, record=text)
@@ -67,6 +65,17 @@ def format_time_plot_assets() -> Markup:
         f"<script>/* uPlot\n{licence}*/\n{library}</script>\n"
         f'<script type="module">{script}</script>'
     )
+
+
+def _describe_span(span: Span) -> dict[str, Any]:
+    return {
+        "kind": span.kind,
+        "label": span.label,
+        "start": span.start_s,
+        "end": span.end_s,
+        "isNamed": span.is_named,
+        "colour": span.style.colour if span.style else None,
+    }
 
 
 def _describe_panel(panel: TimePanel) -> dict[str, Any]:

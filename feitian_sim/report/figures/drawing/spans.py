@@ -25,6 +25,7 @@ from feitian_sim.report.figures.drawing.style import (
     FAULT_EDGE,
     FAULT_FILL,
     GREEN,
+    LABEL_POINTS,
     MARK_GREY,
     ORANGE,
     PURPLE,
@@ -46,7 +47,6 @@ _MAX_NAMED = 10
 _NAMED_KINDS = 5
 _TICK_COLOURS = (MARK_GREY, VERMILLION, BLUE, GREEN, PURPLE, ORANGE)
 _RULE_GREY = "#DDDDDD"
-_FONT_POINTS = 6.8
 _NAME_ROW_POINTS = 11.5
 _TICK_ROW_POINTS = 5.0
 #: How much higher a strip is if its label stands above it.
@@ -57,8 +57,11 @@ _GAP_POINTS = 3.5
 _MARGINS_IN = 0.9
 
 
-def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: float) -> list[Span]:
-    """Return the spans of the faults and operations between two times, and of the repairs after permanent faults."""
+def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: float, *, has_strips: bool) -> list[Span]:
+    """Return the spans of the faults and operations between two times, and of the repairs after permanent faults.
+
+    In a figure that has strips, these name the repairs.
+    """
     triggers = [
         trigger for trigger in timeline.triggers if trigger.start_s <= end_s and not _ends_before(trigger, start_s)
     ]
@@ -73,7 +76,13 @@ def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: flo
         spans.append(Span(kind=kind, label=trigger.name, start_s=trigger.start_s, end_s=own_end_s))
     losses_s = [trigger.start_s for trigger in named if trigger.effect is Effect.FAULT and _is_line(trigger)]
     repairs = [
-        Span(kind=SpanKind.SHADED, label=period.state, start_s=period.start_s, end_s=period.end_s or duration_s)
+        Span(
+            kind=SpanKind.SHADED,
+            label=period.state,
+            start_s=period.start_s,
+            end_s=period.end_s or duration_s,
+            is_named=not has_strips,
+        )
         for period in timeline.periods
         if period.effect is Effect.REPAIR and period.start_s >= min(losses_s, default=np.inf)
     ]
@@ -145,16 +154,16 @@ def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
         builder.mark(span.label, Patch(facecolor=WARMUP_FILL, linewidth=0))
     for shaded_start_s, shaded_end_s in merged([(span.start_s, span.end_s) for span in select(SpanKind.SHADED)]):
         _shade(builder, shaded_start_s, shaded_end_s, FAULT_FILL)
-    named = select(SpanKind.SHADED, SpanKind.LINE)
+    marked = select(SpanKind.SHADED, SpanKind.LINE)
     for panel in builder.panels:
         if panel.name == STRIP_PANEL and select(SpanKind.STRIP):
             _draw_strips(panel, select(SpanKind.STRIP), seconds_per_point)
             continue
-        for span in named:
+        for span in marked:
             # A shade that is too narrow to see is a line too.
             if span.kind is SpanKind.LINE or span.end_s - span.start_s < seconds_per_point:
                 panel.axes.axvline(span.start_s / panel.x_scale.factor, color=FAULT_EDGE, linewidth=0.7, zorder=2)
-    _draw_names(builder, named, seconds_per_point)
+    _draw_names(builder, [span for span in marked if span.is_named], seconds_per_point)
     for (label, ticks), colour in zip(_group(select(SpanKind.TICK)).items(), _TICK_COLOURS, strict=False):
         _draw_markers(builder, label, [tick.start_s for tick in ticks], "|", colour)
 
@@ -200,7 +209,7 @@ def _lift(panel: Panel, points: float) -> Transform:
 
 def _shorten(label: str, width_points: float) -> str:
     """Return a label, without its end if it is wider than the axis."""
-    share = width_points / max(measure_text(label, _FONT_POINTS), 1.0)
+    share = width_points / max(measure_text(label, LABEL_POINTS), 1.0)
     return label if share >= 1 else label[: max(1, int(share * len(label)) - 2)] + "\N{HORIZONTAL ELLIPSIS}"
 
 
@@ -214,7 +223,7 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point
         start_s = max(span.start_s, axis_start_s)
         end_s = start_s if span.kind is SpanKind.LINE else min(span.end_s, axis_end_s)
         label = _shorten(span.label, (axis_end_s - axis_start_s) / seconds_per_point)
-        text_s = seconds_per_point * measure_text(label, _FONT_POINTS)
+        text_s = seconds_per_point * measure_text(label, LABEL_POINTS)
         left_s = min(start_s, axis_end_s - text_s)
         row = next((row for row, until_s in enumerate(taken_until_s) if until_s <= left_s), len(taken_until_s))
         taken_until_s[row : row + 1] = [max(end_s, left_s + text_s + seconds_per_point * _GAP_POINTS)]
@@ -231,7 +240,7 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point
             label,
             transform=_lift(top, points + 3.3),
             horizontalalignment="right" if is_at_end else "left",
-            fontsize=_FONT_POINTS,
+            fontsize=LABEL_POINTS,
             color=FAULT_EDGE,
         )
     builder.marks_points += _NAME_ROW_POINTS * len(taken_until_s)
@@ -276,10 +285,10 @@ def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) 
         middle = row + _VARIANT_ROWS * (len(by_variant) - 1) / 2
         start_s = np.array([bar.start_s for bar in bars])
         end_s = np.array([bar.end_s for bar in bars])
-        text_s = gap_s + seconds_per_point * measure_text(label, _FONT_POINTS)
+        text_s = gap_s + seconds_per_point * measure_text(label, LABEL_POINTS)
         if row:
             axes.axhline(row - 0.5, color=_RULE_GREY, linewidth=0.4, zorder=1)
-        style: dict[str, Any] = {"fontsize": _FONT_POINTS, "verticalalignment": "center_baseline"}
+        style: dict[str, Any] = {"fontsize": LABEL_POINTS, "verticalalignment": "center_baseline"}
         if end_s.max() + gap_s + text_s <= axis_end_s:
             axes.text((end_s.max() + 2 * gap_s) / factor, middle, label, **style)
         elif start_s.min() - text_s >= axis_start_s:

@@ -28,6 +28,8 @@ from feitian_sim.experiments.studies.labels import Detail, describe_value
 #: Width of a figure in one column and across the page of a two-column paper.
 COLUMN_IN = 3.5
 PAGE_IN = 7.0
+#: The size of the smallest text, which is 10.4 px on the page.
+LABEL_POINTS = 6.8
 
 #: Okabe and Ito, "Color Universal Design" (2008); their yellow is too faint for a thin line on white.
 BLUE, VERMILLION, GREEN, PURPLE, ORANGE, SKY, BLACK = (
@@ -45,7 +47,7 @@ STATE_GREY = "#56657A"
 
 #: The shade of a fault, the colour of its name and its line, and the shade of the warm-up.
 FAULT_FILL = "#FBE8C6"
-FAULT_EDGE = "#9C4A00"
+FAULT_EDGE = "#4D4D4D"
 WARMUP_FILL = "#E4E4E4"
 
 Dash = Literal["-", "none"] | tuple[int, tuple[float, ...]]

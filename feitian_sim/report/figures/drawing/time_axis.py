@@ -69,7 +69,8 @@ def draw_time_axis(
     start_s, end_s = _apply_chosen_range(start_s, end_s, data.duration_s)
     if data.warmup_s > 0:
         builder.spans.append(Span(kind=SpanKind.WARMUP, label="warm-up (not measured)", start_s=0.0, end_s=data.warmup_s))
-    builder.spans += list_spans(timeline, start_s, end_s, data.duration_s)
+    has_strips = any(span.kind is SpanKind.STRIP for span in builder.spans)
+    builder.spans += list_spans(timeline, start_s, end_s, data.duration_s, has_strips=has_strips)
     if default_range_s is None and get_active_layout().end_s is None:
         active_until_s = _find_last_activity_s(builder, timeline, data.duration_s)
         if active_until_s > start_s:

@@ -62,6 +62,8 @@ class Span:
     label: str
     start_s: float
     end_s: float
+    #: False for a shade that a strip of the same figure names.
+    is_named: bool = True
     #: For a strip of one variant: its label without the variant's name, and the line of the variant.
     state: str = ""
     style: SeriesStyle | None = None

@@ -116,7 +116,6 @@ SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
         "oss": ("objects",),
         "ecs": ("instances", "migrations"),
         "odps": ("queries",),
-        "pangu": ("redundancy", "repair", "disk-use"),
         "fuxi": (
             "completion",
             "job-gantt",
@@ -128,6 +127,7 @@ SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
             "job-dag",
             "decisions",
         ),
+        "pangu": ("redundancy", "repair", "disk-use"),
         "shennong": ("alarms", "detection"),
         "zhongkui": ("attempts",),
         "workloads": ("goodput", "waiting", "flows"),

@@ -7,7 +7,7 @@ import numpy as np
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
+from feitian_sim.report.figures.drawing.style import CYCLE, LABEL_POINTS, paper_style
 from feitian_sim.report.figures.drawing.units import Scale
 
 _ATTEMPT = "zhongkui.attempt"
@@ -50,7 +50,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             for place, count, start in zip(places, counted, left, strict=True):
                 if count:
                     panel.axes.text(
-                        start + count / 2, place, reason, ha="center", va="center", color="white", fontsize=5.5
+                        start + count / 2, place, reason, ha="center", va="center", color="white", fontsize=LABEL_POINTS
                     )
             builder.note(panel, reason, Series(places, counted))
             left += counted

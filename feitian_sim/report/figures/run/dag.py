@@ -16,7 +16,7 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.style import BLUE, VERMILLION, paper_style
+from feitian_sim.report.figures.drawing.style import BLUE, LABEL_POINTS, VERMILLION, paper_style
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run.jobs import STARTED, ShownTask, critical_path, graph_of, most_eventful_job, tasks_of
 
@@ -102,7 +102,13 @@ def _picture(builder: FigureBuilder, tasks: Mapping[str, ShownTask], places: Pla
             builder.note(panel, label, Series(x, y))
     for name in path if crowded else tasks:
         text = axes.annotate(
-            _short(name), places[name], xytext=(0, 4.5), textcoords="offset points", ha="center", fontsize=5.5, zorder=4
+            _short(name),
+            places[name],
+            xytext=(0, 4.5),
+            textcoords="offset points",
+            ha="center",
+            fontsize=LABEL_POINTS,
+            zorder=4,
         )
         text.set_path_effects([withStroke(linewidth=1.2, foreground="white")])
     low, high = min(y for _, y in places.values()), max(y for _, y in places.values())

@@ -17,6 +17,7 @@ from feitian_sim.report.figures.drawing.style import (
     BLACK,
     BLUE,
     GREEN,
+    LABEL_POINTS,
     ORANGE,
     PURPLE,
     SKY,
@@ -48,7 +49,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     rows, starts = lanes(machines, started_s, ended_s)
     first_s, last_s = float(started_s.min()), float(ended_s.max())
     scale = run_time(last_s)
-    builder = FigureBuilder([min(5.0, max(1.8, 1.0 + 0.07 * sum(count for _, _, count in starts)))], width_in)
+    rows_in = 0.07 * sum(count for _, _, count in starts)
+    names_in = 0.11 * min(len(starts), _NAMED)
+    builder = FigureBuilder([min(5.0, 1.0 + max(0.8, rows_in, names_in))], width_in)
     with paper_style():
         panel = builder.panel("machines", scale, Scale(1.0, ""), "machine")
         panel.min_named = 1
@@ -169,7 +172,9 @@ def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
     shown = starts[::step]
     axes.yaxis.set_major_locator(FixedLocator([first + (count - 1) / 2 for _, first, count in shown]))
     axes.yaxis.set_major_formatter(NullFormatter())
-    axes.set_yticks([first + (count - 1) / 2 for _, first, count in shown], [name for name, _, _ in shown], fontsize=5.5)
+    axes.set_yticks(
+        [first + (count - 1) / 2 for _, first, count in shown], [name for name, _, _ in shown], fontsize=LABEL_POINTS
+    )
     axes.grid(visible=False, axis="y")
 
 

@@ -290,10 +290,11 @@ def draw_utilization(variants: Variants, layout: Layout) -> Drawing | Omitted:
     panels = {
         resource: (f"{resource.upper() if resource in ('cpu', 'gpu') else resource} utilisation", "ratio", curves)
         for resource, curves in _collect(variants, lambda run: run.utilization).items()
+        if any(series.largest for runs in curves.values() for series in runs)
     }
     caption = "Share of all machines' resources that Fuxi's processes use."
     texts = "utilization", "Utilisation of each variant", caption
-    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no resource of Fuxi was requested")
+    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no job used a resource of Fuxi")
 
 
 @with_few_variants

@@ -16,7 +16,7 @@ from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.drawing.gallery import Gallery
-from feitian_sim.report.figures.drawing.style import BLUE, MARK_GREY, ORANGE, PAGE_IN, paper_style
+from feitian_sim.report.figures.drawing.style import BLUE, LABEL_POINTS, MARK_GREY, ORANGE, PAGE_IN, paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale
 
 _MAX_SETTINGS = 12
@@ -83,7 +83,7 @@ def _draw_bars(panel: Panel, effects: list[Effect], unit: str, *, is_relative: b
                 edgecolor=colour,
                 linewidth=0.6,
             )
-            axes.bar_label(bars, [format_change(change, unit)], padding=2, fontsize=6)
+            axes.bar_label(bars, [format_change(change, unit)], padding=2, fontsize=LABEL_POINTS)
             if change.size >= MIN_SIZE and not change.is_beyond_chance:
                 panel.builder.mark("hollow: may be chance", Patch(facecolor="white", edgecolor=MARK_GREY, linewidth=0.6))
     axes.set_yticks(range(len(effects)), [_label(effect) for effect in effects])

@@ -50,7 +50,7 @@ function readStyle(property) {
   return getComputedStyle(document.body).getPropertyValue(property).trim();
 }
 
-/** Return a line's colour in the present theme. The colours for paper are too dark for a dark page. */
+/** Return the colour of a line or a strip in the present theme. The colours for paper are too dark for a dark page. */
 function chooseColour(line) {
   if (line.colour in THEME_COLOURS) return readStyle(THEME_COLOURS[line.colour]);
   const scheme = readStyle("color-scheme");
@@ -206,6 +206,7 @@ function addBar(row, span, figure) {
   const bar = create("div", `tp-bar tp-${span.kind}`);
   bar.style.left = `${left}px`;
   bar.style.width = `${right - left}px`;
+  if (span.colour) bar.style.background = chooseColour(span);
   bar.title = `${span.label}: ${formatTime(span.start, figure)}`;
   row.append(bar);
   return { bar, left, right };
@@ -222,7 +223,8 @@ function addName(row, span, figure) {
 /** Draw each named span in the first row that has room for its bar and its name. */
 function drawNamedSpans(figure) {
   const width = getPlotWidth(figure);
-  const spans = figure.spans.filter((span) => !["strip", "tick"].includes(span.kind) && isInRange(span, figure));
+  const named = figure.spans.filter((span) => span.isNamed && !["strip", "tick"].includes(span.kind));
+  const spans = named.filter((span) => isInRange(span, figure));
   const rows = [];
   const addRow = () => {
     rows.push({ element: figure.rows.appendChild(create("div", "tp-row")), taken: [] });
@@ -576,7 +578,7 @@ function fillTooltip(time, hovered, figure) {
   const { tooltip } = figure;
   tooltip.append(create("div", "tp-time", formatTime(time, figure)));
   const reach = roundDuration(1, figure);
-  const active = figure.spans.filter((span) => span.start - reach < time && time < span.end + reach);
+  const active = figure.spans.filter((span) => span.isNamed && span.start - reach < time && time < span.end + reach);
   active.sort((first, second) => (first.kind === "strip") - (second.kind === "strip"));
   for (const span of [...new Map(active.map((span) => [span.label, span])).values()].slice(0, MAX_TOOLTIP_SPANS)) {
     tooltip.append(create("div", `tp-active tp-${span.kind}`, span.label));
