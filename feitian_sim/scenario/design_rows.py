@@ -52,6 +52,13 @@ def _list_rows() -> Iterator[DesignRow]:
             "the lowest counts. The quorums of the masters and of Nuwa do not count: the assumptions state them.",
         )
     yield DesignRow(
+        name="design.capacity_bytes",
+        label="capacity",
+        unit="B",
+        better="higher",
+        definition="The user data at which the fullest disk reaches the fill limit, with no reserve for a repair.",
+    )
+    yield DesignRow(
         name="design.usable_bytes",
         label="usable capacity",
         unit="B",

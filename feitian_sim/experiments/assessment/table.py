@@ -31,6 +31,10 @@ class Cell:
     #: The worst outcome of the repairs behind the value, unless all succeeded.
     outcome: RepairOutcome | None = None
     reason: str = ""
+    #: A few words that are shown with the value, such as "room for a disk only".
+    qualifier: str = ""
+    #: If False, the cell is never the best of its row, meets no requirement and wins no objective.
+    is_comparable: bool = True
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
