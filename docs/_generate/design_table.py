@@ -32,11 +32,15 @@ _SECTIONS = {
 Zones appear if there are several, and power domains if one feeds several racks. Service continues while every chunk
 can be read or decoded, the policy can place a new chunk, and Nuwa and the masters each keep a majority. A member is
 lost with the disk of its log. Three members survive one loss, so use five to serve through two.""",
-    "design.usable_bytes": """\
+    "design.capacity_bytes": """\
 ## Capacity
 
 The fill limit is `pangu.survey.fill_limit`. Below the table, *What limits capacity* names the lost unit and the disk
-that reaches the limit, and says if today's data exceeds the usable capacity.""",
+that reaches the limit, and says if today's data exceeds the usable capacity.
+
+The *reserved level* is the largest unit that any design of the table can rebuild. The worst repair and the clients use
+that level in every column, so only the data to move depends on the order of the columns. A design whose disks cannot
+hold the data has only these rows, and its values are marked.""",
     "design.yearly_loss_ratio": """\
 ## Chance of a loss
 
@@ -61,13 +65,15 @@ _CELLS = """\
 | `14 (0 to 35)` | The same with the ends of the interval, if it is wider than the mean |
 | `> 14` | A lower bound: the repair had not ended, or the estimate leaves something out |
 | `14!` | The repair ended, but only by breaking the placement rule |
+| `182 (room for a disk only)` | The design cannot rebuild the reserved level. The value meets no requirement and wins no objective |
+| `51 (too small for the data)` | The data does not fit on the design's disks. The value meets no requirement and wins no objective |
 | `data lost` | The loss destroys data |
 | `no room` | The repair stops because disks are full |
 | `no place` | The repair stops because the placement rule allows no other place, or CRUSH finds none (reweights, tries) |
 | `not detected` | The lost servers are never declared dead |
 | `today` | The design from which the others switch |
 | `-` | No value; the line below the table says why |
-| `rejected` | The design is not valid on this cluster, or cannot place the data |"""
+| `rejected` | The design is not valid on this cluster |"""
 
 
 def render_design_table() -> str:

@@ -184,7 +184,10 @@ class DesignResults(_Study):
 
     @property
     def table(self) -> pd.DataFrame:
-        """The values in base units: a row per metric and a column per design. NaN where there is none."""
+        """The values in base units: a row per metric and a column per design. NaN where there is none.
+
+        :attr:`summary` says which values are marked, such as a capacity with room to rebuild only a smaller unit.
+        """
         names = pd.Index([row.name for row in self.designs.rows], name="metric")
         values = {
             column.label: {name: cell.value for name, cell in column.cells.items()} for column in self.designs.columns
@@ -193,7 +196,11 @@ class DesignResults(_Study):
 
     @property
     def summary(self) -> pd.DataFrame:
-        """Tidy table: design, axes, metric, value, low, high, unit, at_least, the outcome of a failed repair, reason."""
+        """Tidy table: design, axes, metric, value, low, high, unit, at_least, outcome, reason, qualifier, comparable.
+
+        ``outcome`` is that of a failed repair. ``comparable`` is 0 for a value that meets no requirement and wins no
+        objective, and ``qualifier`` says why, as in "room for a disk only".
+        """
         return pd.read_csv(StringIO(self._files.text("assessment.csv")))
 
     @property

@@ -64,8 +64,9 @@ def _list_rows() -> Iterator[DesignRow]:
         unit="B",
         better="higher",
         definition="The user data at which no disk exceeds the fill limit, before or after the repair of any one unit "
-        "of the reserved level or a smaller one, without a replacement. That level is the largest that today's design "
-        "can rebuild.",
+        "of the reserved level or a smaller one, without a replacement. That level is the largest that any design of "
+        "the table can rebuild. A design that can rebuild only a smaller level shows that capacity, marked with its "
+        "level. A marked value meets no requirement and wins no objective.",
     )
     yield DesignRow(
         name="design.usd_per_year",
@@ -77,10 +78,10 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.usd_per_tb_year",
-        label="cost per usable TB and year, USD",
+        label="cost per TB and year, USD",
         unit="",
         better="lower",
-        definition="`design.usd_per_year` over `design.usable_bytes`.",
+        definition="`design.usd_per_year` over `design.capacity_bytes`.",
     )
     yield DesignRow(
         name="design.yearly_loss_ratio",

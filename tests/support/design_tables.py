@@ -65,7 +65,9 @@ def create_assessment(factor: float = 1.0, tolerated: Mapping[str, int] | None =
     )
     incidents = {level: (create_loss(level, hours * factor),) for level, hours in {"disk": 1.2, "rack": 14}.items()}
     room = Room(
+        capacity_bytes=int(425e12 / factor),
         usable_bytes=int(380e12 / factor),
+        level="rack",
         stored_bytes=int(200e12),
         raw_bytes=int(1500e12),
         fill_ratio=0.4,

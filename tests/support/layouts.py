@@ -36,6 +36,7 @@ def find_room(loaded: Loaded, reserved_level: str | None = None) -> Room:
     """Return the capacity with room to rebuild one unit of this level, or else at the fill limit alone."""
     room = measure_room(Design(loaded), _assume(loaded, reserved_level))
     assert isinstance(room, Room), room
+    assert room.failure is None, room.failure
     return room
 
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from typing import Any
 
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Section
+from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Missing, Room, Section
 
 
 def assess(
@@ -56,3 +57,25 @@ def assess(
 
         assessment = replace(assessment, layout=survey_layout(design))
     return assessment
+
+
+def assess_too_small(
+    design: Design, shrunk: Design, assumptions: Assumptions, sections: Collection[Section]
+) -> Assessment:
+    """Return the assessment of a design that cannot hold its data: only the capacity and the cost have values.
+
+    ``shrunk`` is the same design with an amount of data that fits.
+    """
+    from feitian_sim.experiments.assessment.room import measure_room
+
+    missing = Missing(TOO_SMALL)
+    parts: dict[str, Any] = {section.value: missing for section in sections}
+    assessment = Assessment(is_too_small=True, **parts)
+    if Section.ROOM not in sections:
+        return assessment
+    room = measure_room(shrunk, assumptions)
+    if isinstance(room, Room):
+        assert design.config.dataset is not None
+        stored_bytes = design.config.dataset.bytes
+        room = replace(room, stored_bytes=stored_bytes, fill_ratio=room.fill_ratio * stored_bytes / room.stored_bytes)
+    return replace(assessment, room=room)

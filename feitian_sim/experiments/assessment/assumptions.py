@@ -1,4 +1,4 @@
-"""Chooses what all designs of one table share, from today's design."""
+"""Chooses what all designs of one table share. :mod:`.tasks` raises the level to the largest of any design."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from feitian_sim.experiments.assessment.room import choose_reserved_level
 
 
 def choose_assumptions(today: Design) -> Assumptions:
-    """Return the assumptions of a table whose first design is ``today``.
+    """Return the assumptions of a table whose only design is ``today``.
 
     Raises ScenarioError if its data cannot be placed.
     """

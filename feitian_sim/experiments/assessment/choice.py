@@ -37,8 +37,8 @@ def choose_design(
 ) -> DesignTable:
     """Return the table with what each design misses, and with the choice.
 
-    A requirement must hold in every layout. A missing value, and one from a repair that fails, meet no requirement and
-    win no objective. A design that was rejected takes no part.
+    A requirement must hold in every layout. A missing value, one that is not comparable, and one from a repair that
+    fails meet no requirement and win no objective. A design that was rejected takes no part.
     """
     columns = []
     for column in table.columns:
@@ -104,7 +104,7 @@ def _list_layouts(table: DesignTable, column: Column) -> list[dict[str, Cell]]:
 
 
 def _get_value(cell: Cell) -> float | None:
-    if cell.value is None or cell.outcome is not None:
+    if cell.value is None or cell.outcome is not None or not cell.is_comparable:
         return None
     return AtLeast(cell.value) if cell.is_lower_bound else cell.value
 
@@ -126,6 +126,8 @@ def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]]) -> 
         worst = max(values, key=lambda value: abs(value - line.limit))
         bound = "up to " if any(cell.is_upper_bound for cell in missed) else ""
         found = f"it has {bound}{format_quantity(worst, line.unit)}"
+    elif marked := next((cell for cell in missed if not cell.is_comparable and cell.value is not None), None):
+        found = f"it has {format_quantity(marked.value, line.unit)} ({marked.qualifier})"
     else:
         found = next((CONSEQUENCES[cell.outcome] for cell in missed if cell.outcome in CONSEQUENCES), "it has no value")
     scope = f", and fails in {len(missed)} of {len(cells)} layouts" if len(cells) > 1 else ""

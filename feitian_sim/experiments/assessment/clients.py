@@ -61,8 +61,8 @@ def measure_clients(
     if reason := design.unbatched_reason:
         return Missing(reason)
     level, unit = _choose_unit(design, assumptions, incidents)
-    loss = design.losses.lose(level, unit).loss
-    assert loss is not None
+    # A cluster without zones is all in one, which has no name.
+    loss = design.losses.lose(level, unit).loss if unit else None
     before_rows = {f"design.{operation}_p99_before_s": f"pangu.{operation}_latency_s.p99" for operation in operations}
     repair_rows = {
         f"design.{operation}_p99_repair_s": f"pangu.repair_{operation}_latency_s.p99" for operation in operations
@@ -72,13 +72,13 @@ def measure_clients(
     settings = list_run_settings(design.loaded, values, unit_count=len(design.losses.units[level].names))
     steady = reload(design.loaded, *settings, lint=False)
     readings = _Readings(steady)
-    outcome = loss.outcome
+    outcome = RepairOutcome.LOST if loss is None else loss.outcome
     with sharing_layout(design):
         if operations:
             design.notify("simulating requests before the loss")
             before = observe(steady, design.run, _list_before_settings(steady), list(before_rows.values()))
             readings.add(before, before_rows)
-        if outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED):
+        if loss is not None and outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED):
             design.notify(f"simulating requests while {level} {loss.unit} is repaired")
             fault = create_loss(scenario.cluster, f"{level}={unit}")
             failing = reload(steady, format_replacement("faults", [fault]), lint=False)
@@ -92,7 +92,7 @@ def measure_clients(
     found = readings.values
     return Clients(
         level=level,
-        unit=loss.unit,
+        unit=unit if loss is None else loss.unit,
         p99_before_s={op: found[row] for op in operations if (row := f"design.{op}_p99_before_s") in found},
         p99_repair_s={op: found[row] for op in operations if (row := f"design.{op}_p99_repair_s") in found},
         throughput_before_per_s=found.get("design.throughput_before_per_s"),

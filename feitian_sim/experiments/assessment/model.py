@@ -66,6 +66,8 @@ class Missing:
 
 
 NOT_REQUESTED = Missing("not requested")
+#: Why a design that cannot hold its data has only a capacity and a cost.
+TOO_SMALL = "the data does not fit on the disks"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -73,7 +75,7 @@ class Assumptions:
     """What all designs of one table share."""
 
     fill_limit: float
-    #: The level for one unit of which every design leaves room; None if today's design can rebuild none.
+    #: The largest level of which any design can rebuild one unit; None if no design can, or no row needs a level.
     reserved_level: str | None
     #: The recurring faults of the yearly loss, each as a phrase with its rate, and whether the scenario states them.
     faults: tuple[str, ...]
@@ -108,15 +110,22 @@ class UnitLoss:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Room:
-    """The user data at which no disk exceeds the fill limit, before or after the repair of any one reserved unit."""
+    """How much user data a design holds, and what it costs."""
 
+    #: The data at which the fullest disk reaches the fill limit, with no reserve.
+    capacity_bytes: int
+    #: The data at which no disk exceeds the fill limit, before or after the repair of any one unit of ``level``.
     usable_bytes: int
+    #: The reserved level, or else the largest smaller one that the design can rebuild; None if there is none.
+    level: str | None
+    #: Why the design cannot rebuild the reserved level; None if it can.
+    failure: Missing | None = None
     stored_bytes: int
     #: The capacity of all disks, and the share of it that ``stored_bytes`` take with their redundancy.
     raw_bytes: int
     fill_ratio: float
     usd_per_year: float
-    #: ``usd_per_year`` over ``usable_bytes``.
+    #: ``usd_per_year`` over ``capacity_bytes``.
     usd_per_tb_year: float
     #: The loss after which ``limiting_disk`` reaches the limit; None if it does so without a loss. Its numbers are
     #: those of the last amount of data that was simulated.
@@ -197,3 +206,5 @@ class Assessment:
     growth: Growth | Missing = NOT_REQUESTED
     #: Balance, copysets and movement, which ``feitian assess --all`` shows.
     layout: Survey | Missing = NOT_REQUESTED
+    #: Whether the data does not fit on the disks. Then only ``room`` has values.
+    is_too_small: bool = False

@@ -1,4 +1,4 @@
-"""Usable capacity: the user data at which no disk exceeds the fill limit, before or after the repair of one unit.
+"""Capacity: the user data at which no disk exceeds the fill limit, with and without room to rebuild one unit.
 
 The losses are simulated with today's data. Fill is not proportional to data where a policy passes over full servers, a
 rebalancer keeps a band, or few chunks scatter by chance. So the data is placed again at the estimated size, and the
@@ -8,14 +8,17 @@ losses are repeated, until the fullest disk is at the limit.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions, Missing, RepairOutcome, Room
 from feitian_sim.experiments.assessment.unit_losses import Fill
+from feitian_sim.faults.cluster_names import places
+from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.survey.measures import usd_per_year
+from feitian_sim.scenario.design_rows import LEVELS
 
 #: The search ends when the fill is this near the limit, or the data is known to this share.
 _FILL_TOLERANCE_RATIO = 0.01
@@ -46,12 +49,52 @@ class _Trial:
     is_capped: bool
 
 
-def choose_reserved_level(design: Design) -> str | None:
-    """Return the largest level of which the design survives the loss of any unit and, given room, rebuilds it."""
+def choose_reserved_level(design: Design, known_level: str | None = None) -> str | None:
+    """Return the largest level of which the design survives the loss of any unit and, given room, rebuilds it.
+
+    ``known_level``, which another design can rebuild, is returned unless this design can rebuild a larger one.
+    """
     if design.unbatched_reason:
-        return None
+        return known_level
     designs = [design]
-    return next((level for level in reversed(design.losses.levels) if _can_rebuild(designs, level)), None)
+    larger = (level for level in reversed(_list_larger_levels(known_level)) if level in design.losses.levels)
+    return next((level for level in larger if _can_rebuild(designs, level)), known_level)
+
+
+def has_larger_units(cluster: ClusterConfig, level: str | None) -> bool:
+    """Return whether a design on this cluster might rebuild more than ``level``. It needs no layout."""
+    if level in (None, "disk"):
+        return True
+    where = places(cluster, {})
+    counts = {"rack": len(where.racks), "power_domain": len(where.power_domains), "zone": len(where.zones)}
+    # A level with as many units as the machines, or the racks, has the same units.
+    same_count = len(where.machines) if level == "machine" else counts["rack"]
+    return any(counts[larger] > 1 and counts[larger] != same_count for larger in _list_larger_levels(level))
+
+
+def _list_larger_levels(level: str | None) -> tuple[str, ...]:
+    return LEVELS if level is None else LEVELS[LEVELS.index(level) + 1 :]
+
+
+def shrink_to_fit(design: Design) -> Design:
+    """Return the design itself if its disks hold its data, or else the same design with less data.
+
+    Raises ScenarioError if the data cannot be placed for another reason, or not even a small part of it.
+    """
+    if design.unbatched_reason:
+        return design
+    assert design.config.dataset is not None
+    max_bytes = design.loaded.scenario.cluster.capacity_bytes * design.config.scheme.data_share_ratio
+    data_bytes = min(design.config.dataset.bytes, round(max_bytes))
+    candidate = design if data_bytes == design.config.dataset.bytes else design.resize(max(1, data_bytes // 2))
+    for _ in range(_MAX_HALVINGS):
+        if _can_place(candidate, excuses=(DISKS_FULL,)):
+            return candidate
+        assert candidate.config.dataset is not None
+        candidate = design.resize(max(1, candidate.config.dataset.bytes // 2))
+    # This raises the error of the last attempt.
+    _can_place(candidate, excuses=())
+    return candidate
 
 
 def _can_rebuild(designs: list[Design], level: str) -> bool:
@@ -82,35 +125,44 @@ def _may_lack_room(fill: Fill) -> bool:
 
 
 def measure_room(design: Design, assumptions: Assumptions) -> Room | Missing:
-    """Return the capacity with room to rebuild one unit of the reserved level, or of any smaller one.
+    """Return the capacity, and that with room to rebuild one unit of the reserved level or of any smaller one.
 
-    It is Missing if the design cannot rebuild that level with any amount of data. The limit is at most
-    ``pangu.full_at.copies``. Machines that join later count neither in the capacity nor, by their share of the raw bytes,
-    in the cost. Raises ScenarioError if today's data cannot be placed.
+    A design that cannot rebuild that level with any amount of data leaves room for the largest level that it can. The
+    limit is at most ``pangu.full_at.copies``. Machines that join later count neither in the capacity nor, by their share
+    of the raw bytes, in the cost. Raises ScenarioError if today's data cannot be placed.
     """
     if reason := design.unbatched_reason:
         return Missing(reason)
-    level = assumptions.reserved_level
     limit = min(assumptions.fill_limit, design.config.full_at.copies)
-    trial = _try_all(design, level)
-    if trial.outcome is not RepairOutcome.REPAIRED and not trial.is_capped:
-        # More room would not make up for too few failure domains.
-        outcome = RepairOutcome.MISPLACED if trial.outcome is RepairOutcome.NO_ROOM else trial.outcome
-        return _explain_failure(outcome, level)
+    trial, capacity_bytes = _search(design, None, limit, _try_all(design, None))
+    if not capacity_bytes:
+        return Missing("no amount of data keeps every disk below the fill limit")
+    usable_bytes = capacity_bytes
+    rebuilt_level = None
+    failure = None
+    for level in _list_fallback_levels(design, assumptions.reserved_level):
+        reserving, reserving_bytes = _reserve(design, level, limit)
+        if reserving.outcome is RepairOutcome.REPAIRED:
+            trial = reserving
+            # Each of the two searches has its own tolerance.
+            usable_bytes = min(reserving_bytes, capacity_bytes)
+            rebuilt_level = level
+            break
+        failure = failure or _explain_failure(reserving.outcome, level)
     fills = design.losses.fills
-    trial, usable_bytes = _search(design, level, limit, trial)
-    if trial.outcome is not RepairOutcome.REPAIRED:
-        return _explain_failure(trial.outcome, level)
     cluster = design.loaded.scenario.cluster
     raw_bytes = int(fills.capacity_bytes[fills.is_present].sum())
     yearly_usd = usd_per_year(cluster) * (raw_bytes / cluster.capacity_bytes)
     return Room(
+        capacity_bytes=capacity_bytes,
         usable_bytes=usable_bytes,
+        level=rebuilt_level,
+        failure=failure,
         stored_bytes=design.runs.layout.data_bytes,
         raw_bytes=raw_bytes,
         fill_ratio=float(design.runs.layout.used_bytes.sum()) / raw_bytes,
         usd_per_year=yearly_usd,
-        usd_per_tb_year=yearly_usd * _TB / usable_bytes,
+        usd_per_tb_year=yearly_usd * _TB / capacity_bytes,
         limited_by=trial.fullest.loss,
         limiting_disk=trial.fullest.disk,
         counts_rebalancer=trial.fullest.is_rebalanced,
@@ -119,8 +171,27 @@ def measure_room(design: Design, assumptions: Assumptions) -> Room | Missing:
     )
 
 
-def _explain_failure(outcome: RepairOutcome, level: str | None) -> Missing:
-    return Missing(_FAILURES[outcome].format(level=str(level).replace("_", " ")), outcome)
+def _list_fallback_levels(design: Design, reserved_level: str | None) -> list[str]:
+    """Return the reserved level, and then the design's smaller levels with other units, the largest first."""
+    if reserved_level is None:
+        return []
+    units = design.losses.units
+    smaller = [level for level in LEVELS[: LEVELS.index(reserved_level)] if level in design.losses.levels]
+    return [reserved_level, *(level for level in reversed(smaller) if not units[level].equals(units[reserved_level]))]
+
+
+def _reserve(design: Design, level: str, limit: float) -> tuple[_Trial, int]:
+    """Return the trial that decides the capacity with room to rebuild ``level``, and that capacity; 0 if it fails."""
+    trial = _try_all(design, level)
+    if trial.outcome is RepairOutcome.REPAIRED or trial.is_capped:
+        return _search(design, level, limit, trial)
+    # More room would not make up for too few failure domains.
+    outcome = RepairOutcome.MISPLACED if trial.outcome is RepairOutcome.NO_ROOM else trial.outcome
+    return replace(trial, outcome=outcome), 0
+
+
+def _explain_failure(outcome: RepairOutcome, level: str) -> Missing:
+    return Missing(_FAILURES[outcome].format(level=level.replace("_", " ")), outcome)
 
 
 def _try_all(design: Design, level: str | None) -> _Trial:
@@ -223,11 +294,12 @@ def _extrapolate(trials: Sequence[_Trial], limit: float) -> float:
     return last.data_bytes + (limit - last.fullest.ratio) / slope
 
 
-def _can_place(design: Design) -> bool:
+def _can_place(design: Design, excuses: Sequence[str] = (DISKS_FULL, "do not fit on the disks")) -> bool:
+    """Raises a ScenarioError whose message has none of the ``excuses``."""
     try:
         return design.runs is not None
     except ScenarioError as error:
-        if DISKS_FULL not in str(error) and "do not fit on the disks" not in str(error):
+        if not any(excuse in str(error) for excuse in excuses):
             raise
         return False
 
@@ -241,4 +313,5 @@ def describe_limit(room: Room | Missing, assumptions: Assumptions) -> str:
     if room.counts_rebalancer or room.counts_backfill:
         cause += f", after the {'rebalancer' if room.counts_rebalancer else 'backfill'} has finished"
     limit = min(assumptions.fill_limit, room.copy_limit)
-    return f"disk {room.limiting_disk} reaches {100 * limit:g} % {cause}"
+    clause = f"disk {room.limiting_disk} reaches {100 * limit:g} % {cause}"
+    return clause if room.failure is None else f"{room.failure.reason}; {clause}"

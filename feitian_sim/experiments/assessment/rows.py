@@ -16,6 +16,7 @@ from feitian_sim.experiments.assessment.model import (
     Missing,
     RepairOutcome,
     Risk,
+    Room,
     Section,
     UnitLoss,
 )
@@ -27,6 +28,7 @@ from feitian_sim.scenario.design_rows import LEVELS as LEVELS
 from feitian_sim.scenario.metrics import MetricTable, library
 
 SWITCH = "design.switch_ratio"
+ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
 GROWTH_ROWS = ("design.growth_moved_bytes", "design.growth_balancing_s", "design.growth_imbalance_ratio")
 #: The outcomes after which the times of a repair have a meaning.
@@ -100,7 +102,7 @@ def find_section(name: str) -> Section | None:
     plain_name = split_row_name(name)[0].removeprefix(PREFIX)
     sections = {
         ("tolerated_",): Section.SURVIVAL,
-        ("usable_", "usd_"): Section.ROOM,
+        ("capacity_", "usable_", "usd_"): Section.ROOM,
         ("yearly_",): Section.YEARLY,
         ("outage_",): Section.OUTAGE,
         ("read_", "write_", "throughput_"): Section.CLIENTS,
@@ -133,6 +135,8 @@ def _combine(name: str, cells: Sequence[Cell]) -> Cell:
         is_lower_bound=any(cell.is_lower_bound for cell in cells),
         outcome=outcome,
         reason=reason,
+        qualifier=next((cell.qualifier for cell in cells if cell.qualifier), ""),
+        is_comparable=all(cell.is_comparable for cell in cells),
     )
 
 
@@ -161,12 +165,10 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
     for survival in () if isinstance(assessment.survival, Missing) else assessment.survival:
         yield f"design.tolerated_{survival.level}s_count", Cell(value=survival.tolerated)
         yield f"design.tolerated_available_{survival.level}s_count", Cell(value=survival.tolerated_available)
-    if isinstance(room := assessment.room, Missing):
-        yield from _list_empty_cells(room, "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
+    if isinstance(assessment.room, Missing):
+        yield from _list_empty_cells(assessment.room, *ROOM_ROWS)
     else:
-        yield "design.usable_bytes", Cell(value=room.usable_bytes)
-        yield "design.usd_per_year", Cell(value=room.usd_per_year)
-        yield "design.usd_per_tb_year", Cell(value=room.usd_per_tb_year)
+        yield from _list_room_cells(assessment.room, is_too_small=assessment.is_too_small)
     yield from _list_risk_cells(assessment.yearly, "design.yearly_loss_ratio", "design.yearly_loss_bytes")
     yield from _list_risk_cells(assessment.outage, "design.outage_loss_ratio", "design.outage_loss_bytes")
     if isinstance(assessment.incidents, Missing):
@@ -182,6 +184,20 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
         yield from ((name, Cell(value=value)) for name, value in zip(GROWTH_ROWS, values, strict=True))
 
 
+def _list_room_cells(room: Room, *, is_too_small: bool) -> _Cells:
+    usable = Cell(value=room.usable_bytes)
+    if room.failure is not None and room.level is None:
+        usable = _create_empty_cell(room.failure)
+    elif room.failure is not None and room.level is not None:
+        usable = replace(usable, qualifier=f"room for a {room.level.replace('_', ' ')} only", is_comparable=False)
+    cells = (Cell(value=room.capacity_bytes), usable, Cell(value=room.usd_per_year), Cell(value=room.usd_per_tb_year))
+    for name, cell in zip(ROOM_ROWS, cells, strict=True):
+        if is_too_small:
+            yield name, replace(cell, qualifier=cell.qualifier or "too small for the data", is_comparable=False)
+        else:
+            yield name, cell
+
+
 def _list_risk_cells(risk: Risk | Missing, chance_name: str, size_name: str = "") -> _Cells:
     if isinstance(risk, Missing):
         yield from _list_empty_cells(risk, *filter(None, (chance_name, size_name)))
@@ -193,6 +209,9 @@ def _list_risk_cells(risk: Risk | Missing, chance_name: str, size_name: str = ""
 
 
 def _list_incident_cells(incidents: Mapping[str, Sequence[UnitLoss]], reserved_level: str | None) -> _Cells:
+    if reserved_level == "zone" and reserved_level not in incidents:
+        # A cluster without zones is all in one.
+        yield from ((name, Cell(value=None, outcome=RepairOutcome.LOST)) for name in WORST_ROWS)
     for incident, losses in incidents.items():
         if not losses:
             continue

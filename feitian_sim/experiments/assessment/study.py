@@ -16,7 +16,7 @@ from typing import ClassVar
 
 from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.assessment.choice import choose_design, get_direction, meets
-from feitian_sim.experiments.assessment.model import Section
+from feitian_sim.experiments.assessment.model import TOO_SMALL, Section
 from feitian_sim.experiments.assessment.observed import reload
 from feitian_sim.experiments.assessment.rows import GROWTH_ROWS, define_row, find_section
 from feitian_sim.experiments.assessment.table import DesignTable, dump_table
@@ -41,6 +41,7 @@ from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.lint.batched_limits import check_memory
 
 CSV_FILE = "assessment.csv"
+_REMARKS = ("outcome", "reason", "qualifier", "comparable")
 #: What ``--quick`` keeps: all but the probabilities of loss and the clients.
 _QUICK_SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.GROWTH, Section.LAYOUT)
 #: Today's layout, that of another design, and the copy on which a loss is simulated.
@@ -69,7 +70,7 @@ class _Question:
 
 
 class Assess(StudyKind):
-    """Assesses each variant under the assumptions of today's design."""
+    """Assesses each variant as a design, under assumptions that all designs share."""
 
     name: ClassVar[str] = "assess"
     report: ClassVar[str] = "feitian_sim.report.commands.assessment:build_report"
@@ -158,7 +159,7 @@ class Assess(StudyKind):
     def _find_today(self, study: Study) -> Point | None:
         if self.baseline is None:
             return None
-        for point in study.points:
+        for point in (*study.points, *study.rejected):
             if self.baseline in (point.label, point.name):
                 return point
         if len(study.points) + len(study.rejected) == 1:
@@ -262,7 +263,7 @@ def _check_memory(study: Study, *, has_runs: bool) -> None:
 
 
 def _diagnose_rejections(table: DesignTable, context: Context) -> Iterator[Diagnostic]:
-    """Yield a failure for each design whose task has failed, and a warning for each that is not valid."""
+    """Yield a failure for each design whose task has failed, and a warning for each that is not valid or too small."""
     failures = {outcome for outcome in context.outcomes.values() if isinstance(outcome, str)}
     for column in table.columns:
         if column.rejection_reason in failures:
@@ -270,19 +271,22 @@ def _diagnose_rejections(table: DesignTable, context: Context) -> Iterator[Diagn
         elif column.rejection_reason:
             message = f"{column.name} is rejected: {column.rejection_reason}"
             yield create_warning("variant-refused", message, subject=column.name)
+        elif any(assessment.is_too_small for assessment in column.assessments):
+            message = f"{column.name} has only a capacity and a cost: {TOO_SMALL}"
+            yield create_warning("variant-refused", message, subject=column.name)
 
 
 def _write_csv(folder: Path, table: DesignTable) -> None:
     axes = list(table.columns[0].axes)
     with text_file(folder, CSV_FILE) as file:
         writer = csv.writer(file, lineterminator="\n")
-        writer.writerow(["design", *axes, "metric", "value", "low", "high", "unit", "at_least", "outcome", "reason"])
+        writer.writerow(["design", *axes, "metric", "value", "low", "high", "unit", "at_least", *_REMARKS])
         for column in table.columns:
             head = [column.label, *column.axes.values()]
             for row in table.rows:
                 if (cell := column.cells.get(row.name)) is not None:
                     numbers = [cell.value, *(cell.interval or (None, None))]
-                    remarks = [int(cell.is_lower_bound), cell.outcome, cell.reason]
-                    writer.writerow([*head, row.name, *numbers, row.unit, *remarks])
+                    remarks = [cell.outcome, cell.reason, cell.qualifier, int(cell.is_comparable)]
+                    writer.writerow([*head, row.name, *numbers, row.unit, int(cell.is_lower_bound), *remarks])
             if column.rejection_reason:
-                writer.writerow([*head, *[None] * 7, column.rejection_reason])
+                writer.writerow([*head, *[None] * 7, column.rejection_reason, None, None])

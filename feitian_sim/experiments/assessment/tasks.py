@@ -1,7 +1,7 @@
 """Assesses the variants of a study, in tasks that any engine can execute and that a resumed study reuses.
 
-The first task chooses the assumptions from today's design. Then there is one task for each design and layout. A process
-keeps today's design from task to task, since the switch to every other design needs it.
+The first tasks choose the assumptions, whose level is the largest that any design can rebuild. Then there is one task for
+each design and layout. A process keeps today's design from task to task, since the switch to every other design needs it.
 """
 
 from __future__ import annotations
@@ -12,10 +12,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.assessment.assess import assess
+from feitian_sim.experiments.assessment.assess import assess, assess_too_small
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, Risk, Section
-from feitian_sim.experiments.assessment.rows import SWITCH, list_cells, list_rows
+from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Migration, Missing, Risk, Section
+from feitian_sim.experiments.assessment.room import choose_reserved_level, has_larger_units, shrink_to_fit
+from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, list_cells, list_rows
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.progress import Step
@@ -45,6 +46,8 @@ class _Request:
     incidents: tuple[str, ...]
     metrics: tuple[str, ...]
     is_today: bool
+    #: Whether the table has no other design. Then data that does not fit is an error.
+    is_alone: bool
     #: Today's scenario, if the task measures the switch from it.
     switch_from: ScenarioSpec | None
     #: The risk of a year, if it is already known.
@@ -56,6 +59,8 @@ class _Result:
     """The document of a task. A design that cannot be placed is a result, not a failure."""
 
     assumptions: Assumptions | None = None
+    #: Of the task that chooses the assumptions: whether the design cannot hold its data.
+    is_too_small: bool = False
     assessment: Assessment | None = None
     switch: Migration | Missing | None = None
     rejection_reason: str = ""
@@ -76,7 +81,7 @@ def assess_designs(
     """Assess so many ``layouts`` of each variant, and return the table, without requirements or a choice.
 
     See :func:`.assess.assess` for ``sections``, ``incidents`` and ``metrics``. ``today`` is the first point by default.
-    If it is rejected, the next design decides the assumptions. Raises ScenarioError if every design is rejected.
+    Only the switch depends on which design is today's. Raises ScenarioError if every design is rejected.
     ``yearly_risks`` are those that the caller has estimated; they are not estimated again. ``Section.LAYOUT`` is
     measured only for the first layout.
     """
@@ -94,9 +99,10 @@ def assess_designs(
             reasons[first] = result.rejection_reason
         else:
             raise _create_error(study, reasons)
-        assumptions = result.assumptions
-        has_switch = measures_switch and first == points[0] and len(points) > 1
-        today_spec = ScenarioSpec.of(study.variants[first], 1)
+        others = [point for point in points if point != first and point not in reasons]
+        assumptions = yield from _widen_assumptions(study, context, others, result.assumptions, sections)
+        has_switch = measures_switch and first == points[0] and len(points) > 1 and not result.is_too_small
+        today_spec = _create_spec(study.variants[first])
         tasks = {}
         for point in (point for point in points if point not in reasons):
             for run in range(layouts):
@@ -107,6 +113,7 @@ def assess_designs(
                     incidents=tuple(incidents),
                     metrics=tuple(metrics),
                     is_today=point == first,
+                    is_alone=len(points) == 1,
                     switch_from=today_spec if has_switch and point != first and run == 0 else None,
                     yearly=(yearly_risks or {}).get(point),
                 )
@@ -138,6 +145,28 @@ def assess_designs(
     )
 
 
+def _widen_assumptions(
+    study: Study, context: Context, others: Sequence[Point], assumptions: Assumptions, sections: Collection[Section]
+) -> Steps[Assumptions]:
+    """Return the assumptions of one design, with the lowest fill limit and the largest level among it and ``others``."""
+    fill_limit = min(variant.scenario.fill_limit for variant in study.variants.values())
+    if {Section.INCIDENTS, Section.ROOM, Section.CLIENTS}.isdisjoint(sections):
+        return replace(assumptions, fill_limit=fill_limit, reserved_level=None)
+    levels = [assumptions.reserved_level]
+    tasks = [
+        _create_task(study, context, point, _locate(context, point) / "assumptions", partial(_raise_level, assumptions))
+        for point in others
+        if has_larger_units(study.variants[point].scenario.cluster, assumptions.reserved_level)
+    ]
+    if tasks:
+        context.phase = "finding the largest unit that a design can rebuild"
+        # A design that fails here fails again, and is rejected, when it is assessed.
+        results = map(_read_result, (yield tasks))
+        levels += [result.assumptions.reserved_level for result in results if result.assumptions is not None]
+    level = max(filter(None, levels), key=LEVELS.index, default=None)
+    return replace(assumptions, fill_limit=fill_limit, reserved_level=level)
+
+
 def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple[Basis, ...]:
     """Return the tasks of :func:`assess_designs` by variant, from which the runner collects the diagnostics."""
     return tuple(
@@ -163,6 +192,11 @@ def _create_error(study: Study, reasons: dict[Point, str]) -> ScenarioError:
     return ScenarioError("\n  ".join([f"{study.base.path}: no design can be assessed:", *lines]))
 
 
+def _create_spec(variant: Loaded) -> ScenarioSpec:
+    """Lint would reject a design that is too small for the data."""
+    return replace(ScenarioSpec.of(variant, 1), lint=False)
+
+
 def _create_task(
     study: Study, context: Context, point: Point, folder: Path, work: Callable[[Loaded, _Notify], dict[str, Any]]
 ) -> DocumentTask:
@@ -175,7 +209,7 @@ def _create_task(
             listener(Step(done / max(done + 1, 1 + len(study.points) * study.run_count), f"{label}: {step}"))
 
     return DocumentTask(
-        spec=ScenarioSpec.of(study.variants[point], 1),
+        spec=_create_spec(study.variants[point]),
         folder=folder,
         variant=label,
         file_name="design.json",
@@ -207,12 +241,24 @@ def _get_today(loaded: Loaded, notify: _Notify) -> Design:
 def _choose_assumptions(loaded: Loaded, notify: _Notify) -> dict[str, Any]:
     from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 
-    return dump_record(_Result(assumptions=choose_assumptions(_get_today(loaded, notify))))
+    design = _get_today(loaded, notify)
+    shrunk = shrink_to_fit(design)
+    return dump_record(_Result(assumptions=choose_assumptions(shrunk), is_too_small=shrunk is not design))
+
+
+def _raise_level(assumptions: Assumptions, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
+    level = choose_reserved_level(shrink_to_fit(Design(loaded, notify=notify)), assumptions.reserved_level)
+    return dump_record(_Result(assumptions=replace(assumptions, reserved_level=level)))
 
 
 def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
     is_kept = request.is_today and request.run == 0
     design = _get_today(loaded, notify) if is_kept else Design(loaded, request.run, notify)
+    shrunk = design if request.is_alone else shrink_to_fit(design)
+    if shrunk is not design:
+        too_small = assess_too_small(design, shrunk, request.assumptions, request.sections)
+        no_switch = None if request.switch_from is None else Missing(TOO_SMALL)
+        return dump_record(_Result(assessment=too_small, switch=no_switch))
     sections = [section for section in request.sections if section != Section.YEARLY or request.yearly is None]
     assessment = assess(design, request.assumptions, sections, request.incidents, request.metrics)
     if request.yearly is not None:

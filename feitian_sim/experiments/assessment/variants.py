@@ -15,6 +15,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
+from feitian_sim.pangu.lint.rules import DATASET_TOO_LARGE
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
@@ -53,7 +54,9 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     reasons = {}
     for point, variant in study.variants.items():
         try:
-            derived = _derive(variant, written.scenario, allows_unbatched=allows_unbatched)
+            derived = _derive(
+                variant, written.scenario, allows_unbatched=allows_unbatched, is_alone=len(study.variants) == 1
+            )
             variants[point] = _locate_warnings(derived, request.overrides)
         except PluginError:
             raise
@@ -129,7 +132,7 @@ def list_other_systems(scenario: Scenario) -> list[str]:
     ]
 
 
-def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool) -> Loaded:
+def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool, is_alone: bool) -> Loaded:
     """Return the variant with only Pangu, its reads and writes, and the recurring faults."""
     scenario = variant.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
@@ -150,7 +153,13 @@ def _derive(variant: Loaded, written: Scenario, *, allows_unbatched: bool) -> Lo
     loads = [written_loads[name] | {"name": name} for name in simulated_loads(scenario)]
     if len(loads) < len(written_loads):
         settings.append(format_replacement("load", loads))
-    return reload(variant, *settings)
+    try:
+        return reload(variant, *settings)
+    except ScenarioProblems as error:
+        # Beside other designs, one that is too small for the data still has a capacity and a cost.
+        if is_alone or not all(DATASET_TOO_LARGE in problem.message for problem in error.problems):
+            raise
+        return reload(variant, *settings, lint=False)
 
 
 def _keep_group_count(variant: Loaded, written: Scenario) -> list[str]:

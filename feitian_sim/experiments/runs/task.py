@@ -58,6 +58,8 @@ class ScenarioSpec:
     run_hash: str
     #: The trust level of the process that created the task; it applies in the worker, too.
     trust: Trust = field(default_factory=trust_level)
+    #: False if the study has linted the scenario, and accepts some of its problems.
+    lint: bool = True
 
     @classmethod
     def of(cls, loaded: Loaded, runs: int | None = None) -> ScenarioSpec:
@@ -70,7 +72,7 @@ class ScenarioSpec:
 @lru_cache(maxsize=8)
 def load_spec(spec: ScenarioSpec) -> Loaded:
     """Load a scenario, or return the one that this process has loaded. Raises ScenarioError if it has changed."""
-    loaded = load(spec.path, spec.overrides, spec.seed, spec.runs, spec.data)
+    loaded = load(spec.path, spec.overrides, spec.seed, spec.runs, spec.data, lint=spec.lint)
     if loaded.run_hash != spec.run_hash:
         raise ScenarioError(f"{spec.path}, or a file that it names, is missing or has changed since the study started")
     return loaded

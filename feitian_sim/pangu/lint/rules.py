@@ -42,6 +42,8 @@ _QUANTILES = 4096
 #: A page cache is advised if this share of the data, or half of the memory if that is less, gives this hit rate.
 _CACHED_SHARE, _ADVISED_HIT_RATIO = 0.05, 0.2
 
+DATASET_TOO_LARGE = "the dataset is larger than the cluster"
+
 
 def has_size_limits(scenario: LintContext, *sections: str) -> bool:
     """Whether size limits can be checked: the config sections are valid and Pangu's model is not ``batched``."""
@@ -94,9 +96,9 @@ def dataset_fits(scenario: LintContext) -> Iterator[Problem]:
     if needed > there:
         yield scenario.problem(
             ("pangu", "dataset", "bytes"),
-            f"the dataset is larger than the cluster: {rounded_size(pangu.dataset.bytes)} in "
+            f"{DATASET_TOO_LARGE}: {rounded_size(pangu.dataset.bytes)} in "
             f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}. Add machines; with a "
-            "smaller dataset, `feitian assess` shows how much a cluster holds (design.usable_bytes)",
+            "smaller dataset, `feitian assess` shows how much a cluster holds (design.capacity_bytes)",
         )
 
 

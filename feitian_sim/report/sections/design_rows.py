@@ -74,9 +74,10 @@ def _list_groups(table: DesignTable) -> Iterator[list[_Line]]:
     level = name_level(reserved)
     usable = f"usable, room to rebuild a {level}" if reserved else "usable, no room to rebuild"
     yield [
-        _Line("design.usable_bytes", usable),
-        _Line("design.usd_per_tb_year", "cost per usable TB and year, USD", "cost per TB and year, USD"),
+        _Line("design.capacity_bytes", "capacity"),
+        _Line("design.usd_per_tb_year", "cost per TB and year, USD", "cost per TB and year, USD"),
     ]
+    yield [_Line("design.usable_bytes", usable)]
     yield [_Line("design.usd_per_year", "cost per year, USD")]
     yield [
         _Line("design.yearly_loss_ratio", "loss in a year", is_chance=True),
@@ -206,6 +207,8 @@ def _format_cell(cell: Cell, scale: Scale, digits: int | None) -> str:
         # Equal values leave a margin of rounding errors.
         elif math.isfinite(margin) and margin > 1e-9 * abs(cell.value):
             text += f" ±{_format_digits(margin / scale.factor, 2)}"
+    if cell.qualifier:
+        text += f" ({cell.qualifier})"
     return text + MISPLACED_MARK * (cell.outcome is RepairOutcome.MISPLACED)
 
 

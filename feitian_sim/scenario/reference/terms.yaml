@@ -430,7 +430,7 @@ Storage:
   fill:
     meaning: The share of the disks' capacity that is used.
   fill limit:
-    meaning: "The fill that no disk may exceed in the usable capacity: `pangu.survey.fill_limit`."
+    meaning: "The fill that no disk may exceed in a design's capacity: `pangu.survey.fill_limit`."
   group:
     meaning: "The shards that protect each other: the replicas of a chunk, or a stripe."
   last copy:
@@ -478,7 +478,7 @@ Storage:
   usable capacity:
     meaning: >-
       The user data at which no disk exceeds the fill limit, before or after the repair of one unit of the reserved
-      level.
+      level, which is the largest level that any design of the table can rebuild.
 
 Protocols and checking:
   canary:

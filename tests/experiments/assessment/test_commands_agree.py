@@ -15,7 +15,7 @@ from feitian_sim.report.sections.design_rows import list_rows
 from feitian_sim.scenario import load
 
 SURVIVAL = {"design.tolerated_machines_count", "design.tolerated_available_machines_count"}
-ROOM = {"design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year"}
+ROOM = {"design.capacity_bytes", "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year"}
 
 
 @pytest.mark.release
@@ -49,5 +49,5 @@ def test_each_quantity_is_identical_in_all_commands(
         assert own == {name: cells["assess"][name] for name in own}, command
     for row in list_rows(tables["quick"]):
         assert " ".join(" ".join(row.cells).split()) in imported
-    yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.usable_bytes"].value / 1e12
+    yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.capacity_bytes"].value / 1e12
     assert yearly_usd == pytest.approx(usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)

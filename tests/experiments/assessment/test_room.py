@@ -47,6 +47,7 @@ def assess_alone(design: Design, section: Section, *incidents: str) -> Assessmen
 def find_room(design: Design) -> Room:
     room = assess_alone(design, Section.ROOM).room
     assert isinstance(room, Room), room
+    assert room.failure is None, room.failure
     return room
 
 
@@ -79,13 +80,14 @@ def test_the_yearly_cost_is_the_price_over_the_lifetime() -> None:
 
 
 @pytest.mark.parametrize("data", ["20GB", "1500GB"])
-def test_the_cost_is_that_of_the_capacity_at_the_limit_with_its_reserve(data: str) -> None:
+def test_the_cost_is_that_of_the_capacity_at_the_limit(data: str) -> None:
     """Case cost-per-usable-tb: five of six machines hold 4 TB x 70 % / 3, however much is stored today."""
     cluster = create_cluster(6, disks=4, capacity_gb=200, costs={"machine_usd": 6000, "raw_tb_usd": 18})
     room = find_room(create_design(cluster, {"dataset": {"bytes": data}, "survey": {"fill_limit": "70%"}}))
     assert room.usable_bytes == pytest.approx(4e12 * 0.7 / 3, rel=0.02)
+    assert room.capacity_bytes == pytest.approx(4.8e12 * 0.7 / 3, rel=0.02)
     assert room.usd_per_year == pytest.approx(8274, abs=1)
-    assert room.usd_per_tb_year * room.usable_bytes / 1e12 == pytest.approx(room.usd_per_year)
+    assert room.usd_per_tb_year * room.capacity_bytes / 1e12 == pytest.approx(room.usd_per_year)
 
 
 @pytest.mark.parametrize("placement", ["random", "hdfs"])
@@ -228,7 +230,9 @@ def test_a_design_that_loses_data_with_a_zone_has_no_capacity_with_that_reserve(
     assert isinstance(survival, tuple)
     assert isinstance(assessment.survival, tuple)
     assert (survival[-1].level, survival[-1].tolerated, assessment.survival[-1].tolerated) == ("zone", 1, 0)
-    assert assessment.room == Missing("the loss of one zone destroys data", RepairOutcome.LOST)
+    assert isinstance(assessment.room, Room)
+    assert assessment.room.failure == Missing("the loss of one zone destroys data", RepairOutcome.LOST)
+    assert not list_cells([assessment], assumptions)["design.usable_bytes"].is_comparable
 
 
 @pytest.mark.parametrize(("code", "tolerated"), [("rs-8-4", 1), ("rs-10-4", 0)])
