@@ -65,8 +65,8 @@ _CELLS = """\
 | `14 (0 to 35)` | The same with the ends of the interval, if it is wider than the mean |
 | `> 14` | A lower bound: the repair had not ended, or the estimate leaves something out |
 | `14!` | The repair ended, but only by breaking the placement rule |
-| `182 (room for a disk only)` | The design cannot rebuild the reserved level. The value meets no requirement and wins no objective |
-| `51 (too small for the data)` | The data does not fit on the design's disks. The value meets no requirement and wins no objective |
+| `182 (room for a disk only)` | The design cannot rebuild the reserved level, so the value is not compared |
+| `51 (too small for the data)` | The data does not fit on the design's disks, so the value is not compared |
 | `data lost` | The loss destroys data |
 | `no room` | The repair stops because disks are full |
 | `no place` | The repair stops because the placement rule allows no other place, or CRUSH finds none (reweights, tries) |

@@ -38,7 +38,7 @@ def assess_command(
 ) -> ExitCode:
     """Assess the storage design of FILE, or each of its variants, and print one table of designs.
 
-    The table says what each design survives, its usable capacity and cost, its chances of loss, and its repairs. The
+    The table says what each design survives, its capacity and cost, its chances of loss, and its repairs. The
     first variant is today's design. Each design has one layout; --runs adds layouts and intervals. --all adds every
     simulated loss, and the rows on the layout: balance, copysets, and the data moved on growth.
 

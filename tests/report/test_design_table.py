@@ -36,8 +36,9 @@ def test_the_table_has_one_unit_for_each_row():
     assert [list(row.cells) for row in list_rows(table)] == [
         ["survives disks/machines/racks", "2/2/1", "2/2/1"],
         ["  with service continuing", "1/1/1", "1/1/1"],
-        ["usable, room to rebuild a rack, TB", "380", "95"],
+        ["capacity, TB", "425", "106"],
         ["  cost per TB and year, USD", "100", "400"],
+        ["usable, room to rebuild a rack, TB", "380", "95"],
         ["cost per year, USD", "38,000", "38,000"],
         ["loss in a year, chance per million", "0.013", "0.052"],
         ["  size of a loss, GB", "1", "1"],

@@ -176,7 +176,9 @@ def _list_fallback_levels(design: Design, reserved_level: str | None) -> list[st
     if reserved_level is None:
         return []
     units = design.losses.units
-    smaller = [level for level in LEVELS[: LEVELS.index(reserved_level)] if level in design.losses.levels]
+    # Room for a machine with one disk is not room for a disk only.
+    distinct = {"machine", *design.losses.levels}
+    smaller = [level for level in LEVELS[: LEVELS.index(reserved_level)] if level in distinct]
     return [reserved_level, *(level for level in reversed(smaller) if not units[level].equals(units[reserved_level]))]
 
 

@@ -144,7 +144,7 @@ def _add_design_figures(variant: dict[str, Any], column: Column) -> dict[str, An
         # A loss that is nearly certain says little of the time between losses.
         if isinstance(yearly, Risk) and not yearly.left_out and yearly.chance.high < 1:
             figures[MTTDL] = create_cell(falling(hazard_of(yearly.chance), lambda rate: YEAR_S / rate), "assessment")
-    if COST in column.cells and (cost := column.cells[COST].value) is not None:
+    if COST in column.cells and column.cells[COST].is_comparable and (cost := column.cells[COST].value) is not None:
         figures[COST] = create_cell(Estimate.exact(cost), "assessment")
     return variant | {"figures": variant["figures"] | figures}
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
@@ -115,3 +116,27 @@ def test_a_design_without_zones_loses_its_data_with_the_zone_of_the_table(tmp_pa
     assert table.assumptions.reserved_level == "zone"
     assert flat[USABLE].qualifier == "room for a machine only"
     assert flat["design.worst_at_risk_s"].outcome == flat["design.read_p99_repair_s"].outcome == "data lost"
+
+
+def draw_designs(seed: int) -> tuple[Node, dict[str, Node]]:
+    """Return a small cluster with two sizes of disk, and three designs that differ in code, policy and size."""
+    random = Random(seed)
+    racks = random.randint(3, 5)
+    scenario = create_scenario(random.randint(1, 2), disks=2, capacity_gb=4, data_gb=random.randint(2, 6), spread=None)
+    new = {"name": "new", "racks": 1, "machine": {"disk": {"capacity": f"{random.randint(5, 9)}GB"}}}
+    scenario["cluster"] |= {"racks": racks, "machines": [{"name": "old", "racks": racks - 1}, new]}
+    variants = {
+        f"design-{number}": {
+            "pangu.redundancy": code,
+            "pangu.placement": random.choice(["pangu", "crush", "random"]),
+            "cluster.machines_per_rack": random.randint(1, 3),
+        }
+        for number, code in enumerate(random.sample(["replicas-2", "replicas-3", "rs-2-1", "rs-3-2"], 3))
+    }
+    return scenario, variants
+
+
+@pytest.mark.parametrize("seed", [0])
+def test_no_value_of_a_random_cluster_depends_on_the_order_of_the_columns(tmp_path: Path, seed: int) -> None:
+    table = assess_both_ways(tmp_path, *draw_designs(seed))
+    assert len({cells[USABLE].is_comparable for cells in list_cells(table).values()}) == 2

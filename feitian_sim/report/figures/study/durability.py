@@ -107,7 +107,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
     if bounds:
         builder.mark_hollow("hollow: only a bound")
     panel.axes.set_xlabel(
-        "USD per usable TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
+        "USD per TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
     )
     panel.axes.locator_params(axis="x", nbins=5)
     if up == _ANY:
