@@ -63,9 +63,11 @@ def choose_reserved_level(design: Design, known_level: str | None = None) -> str
 
 def has_larger_units(cluster: ClusterConfig, level: str | None) -> bool:
     """Return whether a design on this cluster might rebuild more than ``level``. It needs no layout."""
+    where = places(cluster, {})
+    if level == "disk" and len(where.disks) == cluster.inventory.with_disks[0]:
+        level = "machine"
     if level in (None, "disk"):
         return True
-    where = places(cluster, {})
     counts = {"rack": len(where.racks), "power_domain": len(where.power_domains), "zone": len(where.zones)}
     # A level with as many units as the machines, or the racks, has the same units.
     same_count = len(where.machines) if level == "machine" else counts["rack"]
@@ -110,9 +112,12 @@ def _can_rebuild(designs: list[Design], level: str) -> bool:
 
 
 def _get_outcome(fill: Fill) -> RepairOutcome:
-    """Return the outcome as far as room decides it. If only some groups find no disk, the others still need room."""
+    """Return the outcome as far as room decides it.
+
+    If some groups find no disk although the rule allows one, the others still need room.
+    """
     loss = fill.loss
-    if loss is None or (loss.outcome is RepairOutcome.NO_PLACE and loss.rebuilt_bytes):
+    if loss is None or (loss.outcome is RepairOutcome.NO_PLACE and loss.rebuilt_bytes and fill.can_keep_rule):
         return RepairOutcome.REPAIRED
     return loss.outcome
 

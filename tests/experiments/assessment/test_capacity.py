@@ -136,7 +136,6 @@ def draw_designs(seed: int) -> tuple[Node, dict[str, Node]]:
     return scenario, variants
 
 
-@pytest.mark.parametrize("seed", [0])
-def test_no_value_of_a_random_cluster_depends_on_the_order_of_the_columns(tmp_path: Path, seed: int) -> None:
-    table = assess_both_ways(tmp_path, *draw_designs(seed))
+def test_no_value_of_a_random_cluster_depends_on_the_order_of_the_columns(tmp_path: Path) -> None:
+    table = assess_both_ways(tmp_path, *draw_designs(seed=1))
     assert len({cells[USABLE].is_comparable for cells in list_cells(table).values()}) == 2

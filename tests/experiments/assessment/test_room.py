@@ -190,6 +190,8 @@ def test_typical_units_hold_the_mean_bytes_of_a_large_level() -> None:
     [
         (create_cluster(4), {"dataset": {"fill": "90%"}}, "machine"),
         (create_cluster(3), {}, "disk"),
+        # Five pieces do not fit on the four disks that are left, although some of them are rebuilt.
+        (create_cluster(3), {"redundancy": "rs-3-2"}, "disk"),
         (create_cluster(3, disks=1), {}, None),
         (create_cluster(3, machines=2), {}, "machine"),
         (create_cluster(4, machines=2), {"dataset": {"fill": "85%"}}, "rack"),

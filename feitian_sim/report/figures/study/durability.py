@@ -106,9 +106,7 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
     builder.mark_ring()
     if bounds:
         builder.mark_hollow("hollow: only a bound")
-    panel.axes.set_xlabel(
-        "USD per TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
-    )
+    panel.axes.set_xlabel("USD per TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})")
     panel.axes.locator_params(axis="x", nbins=5)
     if up == _ANY:
         panel.axes.set_yscale("log")
