@@ -13,7 +13,6 @@ from dataclasses import dataclass, replace
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions, Missing, RepairOutcome, Room
 from feitian_sim.experiments.assessment.unit_losses import Fill
-from feitian_sim.faults.cluster_names import places
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.placement.policy import DISKS_FULL
@@ -63,15 +62,20 @@ def choose_reserved_level(design: Design, known_level: str | None = None) -> str
 
 def has_larger_units(cluster: ClusterConfig, level: str | None) -> bool:
     """Return whether a design on this cluster might rebuild more than ``level``. It needs no layout."""
-    where = places(cluster, {})
-    if level == "disk" and len(where.disks) == cluster.inventory.with_disks[0]:
-        level = "machine"
-    if level in (None, "disk"):
+    if level is None:
         return True
-    counts = {"rack": len(where.racks), "power_domain": len(where.power_domains), "zone": len(where.zones)}
-    # A level with as many units as the machines, or the racks, has the same units.
-    same_count = len(where.machines) if level == "machine" else counts["rack"]
-    return any(counts[larger] > 1 and counts[larger] != same_count for larger in _list_larger_levels(level))
+    counts = {
+        "disk": cluster.disk_count,
+        "machine": cluster.server_count,
+        "rack": len(cluster.rack_names),
+        "power_domain": len(set(cluster.rack_power_domains)),
+        "zone": len(cluster.zone_names),
+    }
+    if cluster.inventory.with_disks[0] < cluster.server_count:
+        return True
+    # A level with as many units as the disks, the machines or the racks has the same units.
+    same_count = max(counts[level], counts["rack"])
+    return any(1 < counts[larger] < same_count for larger in _list_larger_levels(level))
 
 
 def _list_larger_levels(level: str | None) -> tuple[str, ...]:
