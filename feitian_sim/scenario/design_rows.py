@@ -88,8 +88,11 @@ def _list_rows() -> Iterator[DesignRow]:
         label="chance of a loss in a year",
         unit="ratio",
         better="lower",
-        definition="The chance that any data is lost in a year, under the scenario's recurring faults or else the "
-        "default rates, with simulated repair times.",
+        definition="The chance that any data is lost in a year, with simulated repair times. It counts the "
+        "scenario's recurring faults. Without a rate for disks or machines, 2 % of the disks and 1 % of the machines "
+        "are lost in a year. Without a rate for the loss of racks, 0.1 % of the racks are. The only rack of a cluster "
+        "is never lost, nor is the rack of a host that was imported without one. A value without lost racks says so. "
+        "Beside a design that counts racks, it meets no requirement and wins no objective.",
     )
     yield DesignRow(
         name="design.yearly_loss_bytes",

@@ -88,11 +88,11 @@ def test_a_horizon_too_short_for_a_repair_is_rejected(answer):
     assert "--horizon" in reported
 
 
-@pytest.mark.parametrize("faults", ["[]", f"[{{kind: machine-crash, rate: 1/year, duration: 5m, {ALL}}}]"])
-def test_a_scenario_that_cannot_lose_data_reaches_no_target(answer, faults):
-    document, reported = answer("--set", f"faults={faults}", "--target", "11", code=ExitCode.REJECTED)
-    assert document["target"]["reached_by"] == []
-    assert reported.count("no fault of the scenario destroys data") == 1
+@pytest.mark.slow
+def test_a_scenario_with_only_outages_has_the_default_rates(answer):
+    faults = f"faults=[{{kind: machine-crash, rate: 1/year, duration: 5m, {ALL}}}]"
+    document, _ = answer("--set", faults, "--target", "6", "--runs", "1")
+    assert document["target"]["reached_by"] == ["cell"]
     assert not document["designs"]["assumptions"]["has_stated_faults"]
 
 

@@ -9,7 +9,7 @@ from functools import partial
 from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose
 from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
-from feitian_sim.experiments.assessment.rows import SWITCH, define_row, list_cells
+from feitian_sim.experiments.assessment.rows import SWITCH, define_row, exclude_uncounted_racks, list_cells
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import interval
 from feitian_sim.kernel import ScenarioError
@@ -100,7 +100,8 @@ def _describe_row(table: DesignTable, name: str, metrics: MetricTable) -> str:
 
 def _list_layouts(table: DesignTable, column: Column) -> list[dict[str, Cell]]:
     switch = {SWITCH: column.cells[SWITCH]} if SWITCH in column.cells else {}
-    return [list_cells([assessment], table.assumptions) | switch for assessment in column.assessments]
+    layouts = [list_cells([assessment], table.assumptions) | switch for assessment in column.assessments]
+    return [exclude_uncounted_racks(cells, table.columns) for cells in layouts]
 
 
 def _get_value(cell: Cell) -> float | None:

@@ -14,6 +14,9 @@ from feitian_sim.pangu.survey.levels import Survival as Survival
 from feitian_sim.pangu.survey.measures import Movement as Movement
 from feitian_sim.pangu.survey.survey import Survey as Survey
 
+#: The share of the racks that are lost for good in a year, unless the scenario states a rate. An assumption.
+RACK_LOSS_RATIO = 0.001
+
 
 class Section(StrEnum):
     """A part of an assessment that a command can request."""
@@ -77,9 +80,14 @@ class Assumptions:
     fill_limit: float
     #: The largest level of which any design can rebuild one unit; None if no design can, or no row needs a level.
     reserved_level: str | None
-    #: The recurring faults of the yearly loss, each as a phrase with its rate, and whether the scenario states them.
+    #: The recurring faults of the yearly loss but the default loss of racks, each as a phrase with its rate, and whether
+    #: the scenario states those of disks and machines.
     faults: tuple[str, ...]
     has_stated_faults: bool
+    #: If False, racks are lost at ``RACK_LOSS_RATIO`` in each design whose risk has no ``rack_caveat``.
+    has_stated_rack_loss: bool = False
+    #: Of disks, machines and zones, the levels that no fault of the yearly loss destroys by itself.
+    never_lost: tuple[str, ...] = ()
     #: The chance that a machine does not return from a power outage.
     outage_loss_ratio: float
 
@@ -147,6 +155,8 @@ class Risk:
     size_bytes: Estimate
     #: What the estimate leaves out, which makes the chance a lower bound; empty if nothing.
     left_out: str = ""
+    #: A few words on why the risk of a year counts no loss of a rack; empty if it counts them.
+    rack_caveat: str = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import math
-from dataclasses import replace
+import re
+from collections import Counter
+from dataclasses import dataclass, replace
 from typing import Any
 
 from pydantic import TypeAdapter
 
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Assumptions, Missing, Risk
+from feitian_sim.experiments.assessment.model import RACK_LOSS_RATIO, Assumptions, Missing, Risk
 from feitian_sim.experiments.assessment.survival import list_pieces
 from feitian_sim.experiments.losses.estimator import LossEstimator, checked_horizon_ns
 from feitian_sim.experiments.losses.figures import YEAR_S, any_loss, falling
+from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.kinds.power import RackPowerLoss
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.number_format import format_seconds
@@ -29,12 +34,20 @@ from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_a
 #: 2010), once or twice a year (Cidon et al., ATC 2013).
 OUTAGE_LOSS_RATIO = 0.01
 _SERVERS = {"role": "pangu.chunkserver", "mode": "all"}
-#: The faults of a scenario that states none, as they are written in a file. Disks: 1.57 % (Backblaze, 2024), and 2 to 4 %
+#: The faults of a scenario that states no rate for disks or machines. Disks: 1.57 % (Backblaze, 2024), and 2 to 4 %
 #: (Schroeder and Gibson, FAST 2007). Machines: an assumption; SimEDC has 10 %.
 DEFAULT_FAULTS: tuple[dict[str, Any], ...] = (
     {"kind": "machine-loss", "rate": "1%/year", "replace_after": "1d", "target": _SERVERS},
     {"kind": "disk-fail", "rate": "2%/year", "replace_after": "1d", "target": _SERVERS},
 )
+#: The fault of a scenario that states no rate for the loss of racks, without its target.
+_DEFAULT_RACK_LOSS = {
+    "kind": "rack-power-loss",
+    "rate": f"{100 * RACK_LOSS_RATIO:g}%/year",
+    "duration": "1h",
+    "machine_loss_probability": "100%",
+    "replace_after": "1d",
+}
 #: The most names of a target that the assumptions list.
 _MAX_NAMES = 3
 #: The relative standard error at which sampling ends. Failure rates are far less certain.
@@ -43,18 +56,98 @@ _PRECISION = 0.1
 _MIN_SAMPLES = 10
 
 
-def describe_faults(loaded: Loaded) -> tuple[tuple[str, ...], bool]:
-    """Return a phrase for each fault behind the yearly loss, and whether the scenario states those that destroy data."""
-    yearly, has_stated = _select_yearly_faults(loaded)
-    return tuple(map(_describe_fault, yearly.scenario.faults)), has_stated
+@dataclass(frozen=True, slots=True, kw_only=True)
+class YearlyFaults:
+    """The faults behind the annual probability of loss."""
+
+    #: The scenario's faults that recur for a year or longer.
+    stated: tuple[Fault, ...]
+    #: The default loss of disks and machines, and that of racks. Each is empty if it does not apply.
+    device_defaults: tuple[Fault, ...]
+    rack_defaults: tuple[Fault, ...]
+    has_stated_rack_loss: bool
+    #: Of disks, machines and zones, the levels that none of the faults destroys by itself.
+    never_lost: tuple[str, ...]
+
+    @property
+    def defaults(self) -> tuple[Fault, ...]:
+        """The faults that the scenario does not state."""
+        return (*self.device_defaults, *self.rack_defaults)
+
+    def describe(self) -> tuple[str, ...]:
+        """Return a phrase with the rate of each fault but the default loss of racks."""
+        return tuple(map(_describe_fault, (*self.stated, *self.device_defaults)))
+
+
+def select_yearly_faults(loaded: Loaded) -> YearlyFaults:
+    """Return the recurring faults of a scenario, and the defaults for the rates that it does not state."""
+    stated = tuple(
+        fault
+        for fault in loaded.scenario.faults
+        if fault.trigger not in ("at", "when") and (fault.until is None or fault.until >= YEAR)
+    )
+    scenario = with_lasting_as_lost(loaded.scenario.model_copy(update={"faults": stated}))[0]
+    horizon_ns = max(YEAR, checked_horizon_ns(loaded))
+    stream = Simulation(scenario.seed).stream("durability")
+    lost_levels = {
+        fault.by for fault in scenario.faults if isinstance(fault, RackPowerLoss) and fault.machine_loss_probability == 1
+    }
+    try:
+        found = failure_sources(replace(loaded, scenario=scenario), horizon_ns, stream)
+    except ScenarioError:
+        # The yearly row gives it as its reason.
+        has_device_rates = True
+        stated_units = {"disk", "machine"}
+    else:
+        sources = [source for source in found.sources if source.unit != "rack"]
+        has_device_rates = bool(found.unfollowed) or any(source.effect != "outage" for source in sources)
+        stated_units = {source.unit for source in sources if source.effect == "loss"}
+    never_lost = [unit for unit in ("disk", "machine") if has_device_rates and unit not in stated_units]
+    if scenario.cluster.zone_names and "zone" not in lost_levels:
+        never_lost.append("zone")
+    return YearlyFaults(
+        stated=stated,
+        device_defaults=() if has_device_rates else tuple(map(_create_fault, DEFAULT_FAULTS)),
+        rack_defaults=() if "rack" in lost_levels else _create_rack_losses(scenario.cluster),
+        has_stated_rack_loss="rack" in lost_levels,
+        never_lost=tuple(never_lost),
+    )
+
+
+def add_default_faults(loaded: Loaded) -> Loaded:
+    """Return the scenario with all its faults, and with the defaults of :func:`select_yearly_faults`."""
+    faults = (*loaded.scenario.faults, *select_yearly_faults(loaded).defaults)
+    return replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": faults}))
 
 
 def is_usual_year(loaded: Loaded) -> bool:
-    """Return whether the scenario as it is written has just the faults and the horizon behind the yearly loss."""
+    """Return whether :func:`add_default_faults` gives just the faults and the horizon behind the yearly loss."""
     if loaded.scenario.operations or checked_horizon_ns(loaded) < YEAR:
         return False
-    yearly, has_stated = _select_yearly_faults(loaded)
-    return has_stated and len(yearly.scenario.faults) == len(loaded.scenario.faults)
+    return len(select_yearly_faults(loaded).stated) == len(loaded.scenario.faults)
+
+
+def _create_rack_losses(cluster: ClusterConfig) -> tuple[Fault, ...]:
+    """Return the default loss of racks; nothing if the cluster has one rack, or only placeholders."""
+    placeholders = _find_placeholder_racks(cluster)
+    racks = [rack for rack in cluster.rack_names if rack not in placeholders]
+    if len(cluster.rack_names) == 1 or not racks:
+        return ()
+    return (_create_fault(_DEFAULT_RACK_LOSS | {"target": {"rack": racks if placeholders else "*", "mode": "all"}}),)
+
+
+def _find_placeholder_racks(cluster: ClusterConfig) -> set[str]:
+    """Return the racks that stand for a host whose rack is unknown.
+
+    Such a rack has only that host, and is called like it. An importer appends a number if that name is taken.
+    """
+    machine_counts = Counter(rack_of(machine) for machine, _ in cluster.inventory.named())
+    racks_and_hosts = (machine.split("/") for machine in cluster.own_names)
+    return {
+        rack
+        for rack, host in racks_and_hosts
+        if machine_counts[rack] == 1 and re.fullmatch(rf"{re.escape(host)}(-\d+)?", rack)
+    }
 
 
 def _describe_target(fault: Fault) -> str:
@@ -89,35 +182,19 @@ def _describe_fault(fault: Fault) -> str:
     return f"{phrase} (replaced after {format_seconds(fault.replace_after.expected() / SECOND)})"
 
 
-def _select_yearly_faults(loaded: Loaded) -> tuple[Loaded, bool]:
-    """Return the scenario of a usual year, and whether it needs no default faults.
-
-    It has no operations, and only the faults that recur for a year or longer.
-    """
+def _create_usual_year(loaded: Loaded) -> Loaded:
+    """Return the scenario of a usual year: it has no operations, and the faults of :func:`select_yearly_faults`."""
     horizon_ns = max(YEAR, checked_horizon_ns(loaded))
     config = loaded.scenario.durability or DurabilityConfig()
-    recurring = tuple(
-        fault
-        for fault in loaded.scenario.faults
-        if fault.trigger not in ("at", "when") and (fault.until is None or fault.until >= YEAR)
-    )
+    faults = select_yearly_faults(loaded)
     scenario = loaded.scenario.model_copy(
         update={
-            "faults": recurring,
+            "faults": (*faults.stated, *faults.defaults),
             "operations": (),
             "durability": config.model_copy(update={"horizon": horizon_ns, "precision": _PRECISION}),
         }
     )
-    stream = Simulation(scenario.seed).stream("durability")
-    try:
-        found = failure_sources(replace(loaded, scenario=with_lasting_as_lost(scenario)[0]), horizon_ns, stream)
-        has_stated = bool(found.unfollowed) or any(source.effect != "outage" for source in found.sources)
-    except ScenarioError:
-        # The yearly row gives it as its reason.
-        has_stated = True
-    if not has_stated:
-        scenario = scenario.model_copy(update={"faults": (*recurring, *map(_create_fault, DEFAULT_FAULTS))})
-    return replace(loaded, scenario=scenario), has_stated
+    return replace(loaded, scenario=scenario)
 
 
 def _create_fault(keys: dict[str, Any]) -> Fault:
@@ -126,7 +203,7 @@ def _create_fault(keys: dict[str, Any]) -> Fault:
 
 
 def estimate_yearly_risk(design: Design) -> Risk | Missing:
-    """Return the risk of a year with the faults of :func:`describe_faults`, by failure biasing with simulated repairs.
+    """Return the risk of a year with :func:`select_yearly_faults`, by failure biasing with simulated repairs.
 
     It is for the layout as placed. Over a horizon of several years, it is the constant risk that gives the same total.
     """
@@ -134,7 +211,7 @@ def estimate_yearly_risk(design: Design) -> Risk | Missing:
         return Missing(reason)
     runs = design.runs
     try:
-        estimator = LossEstimator(_select_yearly_faults(design.loaded)[0], design.notify, runs, simulates_years=False)
+        estimator = LossEstimator(_create_usual_year(design.loaded), design.notify, runs, simulates_years=False)
         finding = estimator.verdict(["biasing"]).findings["biasing"]
     except PluginError:
         raise
@@ -156,7 +233,18 @@ def compute_yearly_risk(finding: Finding, estimator: LossEstimator) -> Risk | Mi
     is_saturated = per_year < 1 and losses.hazard.high == math.inf
     chance = any_loss((losses.incidents if is_saturated else losses.hazard) * per_year)
     size_bytes = losses.size_bytes * per_year * falling(chance, lambda ratio: 1 / ratio)
-    return Risk(chance=chance, size_bytes=size_bytes.capped(estimator.runs.layout.data_bytes), left_out=finding.left_out)
+    return Risk(
+        chance=chance,
+        size_bytes=size_bytes.capped(estimator.runs.layout.data_bytes),
+        left_out=finding.left_out,
+        rack_caveat=_describe_uncounted_racks(estimator),
+    )
+
+
+def _describe_uncounted_racks(estimator: LossEstimator) -> str:
+    if any(source.unit == "rack" and source.effect == "loss" for source in estimator.faults.sources):
+        return ""
+    return "one rack, never lost" if len(estimator.scenario.cluster.rack_names) == 1 else "unknown racks, never lost"
 
 
 def estimate_outage_risk(design: Design, assumptions: Assumptions) -> Risk | Missing:

@@ -30,6 +30,7 @@ from feitian_sim.scenario.metrics import MetricTable, library
 SWITCH = "design.switch_ratio"
 ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
+YEARLY_ROWS = ("design.yearly_loss_ratio", "design.yearly_loss_bytes")
 GROWTH_ROWS = ("design.growth_moved_bytes", "design.growth_balancing_s", "design.growth_imbalance_ratio")
 #: The outcomes after which the times of a repair have a meaning.
 _TIMED_OUTCOMES = (None, RepairOutcome.MISPLACED, RepairOutcome.UNFINISHED)
@@ -51,6 +52,21 @@ def list_cells(
     if switch is not None:
         cells[SWITCH] = _create_switch_cell(switch)
     return cells
+
+
+def counts_racks(column: Column) -> bool:
+    """Return whether a design has an annual probability of loss that includes the loss of racks."""
+    return any(isinstance(each.yearly, Risk) and not each.yearly.rack_caveat for each in column.assessments)
+
+
+def exclude_uncounted_racks(cells: Mapping[str, Cell], columns: Iterable[Column]) -> dict[str, Cell]:
+    """Return a design's cells. A yearly risk without racks is not comparable if any of the ``columns`` counts racks."""
+    if not any(map(counts_racks, columns)):
+        return dict(cells)
+    return {
+        name: replace(cell, is_comparable=False) if name in YEARLY_ROWS and cell.qualifier else cell
+        for name, cell in cells.items()
+    }
 
 
 def list_rows(columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None) -> tuple[RowDefinition, ...]:
@@ -132,6 +148,7 @@ def _combine(name: str, cells: Sequence[Cell]) -> Cell:
     return Cell(
         value=mean(values),
         interval=compute_metric_interval(name, values),
+        qualifier=next((cell.qualifier for cell in cells if cell.qualifier), ""),
         is_lower_bound=any(cell.is_lower_bound for cell in cells),
         outcome=outcome,
         reason=reason,
@@ -169,7 +186,7 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
         yield from _list_empty_cells(assessment.room, *ROOM_ROWS)
     else:
         yield from _list_room_cells(assessment.room, is_too_small=assessment.is_too_small)
-    yield from _list_risk_cells(assessment.yearly, "design.yearly_loss_ratio", "design.yearly_loss_bytes")
+    yield from _list_risk_cells(assessment.yearly, *YEARLY_ROWS)
     yield from _list_risk_cells(assessment.outage, "design.outage_loss_ratio", "design.outage_loss_bytes")
     if isinstance(assessment.incidents, Missing):
         yield from _list_empty_cells(assessment.incidents, *WORST_ROWS)
@@ -203,9 +220,12 @@ def _list_risk_cells(risk: Risk | Missing, chance_name: str, size_name: str = ""
         yield from _list_empty_cells(risk, *filter(None, (chance_name, size_name)))
         return
     reason = f"the estimate leaves out {risk.left_out}" if risk.left_out else ""
-    yield chance_name, Cell(value=risk.chance.value, is_lower_bound=bool(risk.left_out), reason=reason)
+    yield (
+        chance_name,
+        Cell(value=risk.chance.value, is_lower_bound=bool(risk.left_out), reason=reason, qualifier=risk.rack_caveat),
+    )
     if size_name:
-        yield size_name, Cell(value=risk.size_bytes.value)
+        yield size_name, Cell(value=risk.size_bytes.value, qualifier=risk.rack_caveat)
 
 
 def _list_incident_cells(incidents: Mapping[str, Sequence[UnitLoss]], reserved_level: str | None) -> _Cells:

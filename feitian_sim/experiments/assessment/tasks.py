@@ -16,7 +16,7 @@ from feitian_sim.experiments.assessment.assess import assess, assess_too_small
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Migration, Missing, Risk, Section
 from feitian_sim.experiments.assessment.room import choose_reserved_level, has_larger_units, shrink_to_fit
-from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, list_cells, list_rows
+from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, exclude_uncounted_racks, list_cells, list_rows
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.progress import Step
@@ -136,6 +136,7 @@ def assess_designs(
         if has_switch and own and point == first:
             column = replace(column, cells=column.cells | {SWITCH: Cell(value=0.0)})
         columns.append(column)
+    columns = [replace(column, cells=exclude_uncounted_racks(column.cells, columns)) for column in columns]
     return DesignTable(
         scenario=study.base.scenario.name,
         question=study.base.scenario.question or "",

@@ -161,6 +161,9 @@ def _document(
     done = [_add_design_figures(variant, columns[variant["label"]]) for variant in done]
     for variant in done:
         variant["reaches_target"] = None if target is None else _reaches(variant, target)
+        yearly = columns[variant["label"]].cells.get("design.yearly_loss_ratio")
+        if variant["reaches_target"] == "yes" and yearly is not None and not yearly.is_comparable:
+            variant["reaches_target"] = "uncertain"
     reaching = sorted(
         (variant for variant in done if variant["reaches_target"] == "yes"),
         key=lambda variant: variant["figures"].get(COST, {}).get("value") or math.inf,

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.assessment.model import Missing, Risk
-from feitian_sim.experiments.assessment.risks import compute_yearly_risk
+from feitian_sim.experiments.assessment.risks import add_default_faults, compute_yearly_risk
 from feitian_sim.experiments.assessment.table import dump_record, read_record
 from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict, run_figures
 from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, falling, loss_figures
@@ -35,13 +35,14 @@ def variant_document(
 ) -> dict[str, Any]:
     """Assess one scenario, with the facts of its runs stored in ``folder``. Raises ScenarioError or SimulatedError.
 
+    The default failure rates of the table of designs apply.
     ``figures`` maps the names of :data:`~.figures.METRICS` to ``value``, ``interval`` (95 %), ``effective_samples`` and
     ``method``; None stands for infinity. If ``method`` is None, all were rejected: the loss metrics are missing, and
     ``remedy`` says what to do. If ``left_out`` is not empty, the losses are only a lower bound. ``yearly_risk`` is
     the same estimate as a chance and a size; see :func:`read_yearly_risk`.
     """
     try:
-        estimator = LossEstimator(loaded, notify, folder=folder)
+        estimator = LossEstimator(add_default_faults(loaded), notify, folder=folder)
         verdict = estimator.verdict()
     except SimulatedError:
         raise

@@ -313,10 +313,34 @@ class LossEstimator:
 
     @cached_property
     def _displacing(self) -> list[Source]:
-        """The sources after whose failures the spread rule may be impossible to keep."""
-        if self._assumes_spares or self.runs.layout.policy.rule is None:
+        """The sources after whose failures the data may be impossible to spread as before."""
+        if self._assumes_spares:
             return []
-        return [source for source in self.faults.sources if displaces(self.table, source) or self._leaves_gaps(source)]
+        sources = self.faults.sources
+        if self.runs.layout.policy.rule is None:
+            return [source for source in sources if self._crowds_racks(source) or self._exceeds_spares(source)]
+        return [
+            source
+            for source in sources
+            if displaces(self.table, source) or self._leaves_gaps(source) or self._exceeds_spares(source)
+        ]
+
+    @cached_property
+    def _has_few_racks(self) -> bool:
+        """Whether each piece of a group can have a rack of its own, but not after the loss of one or two racks."""
+        count = len(np.unique(self.runs.layout.view.rack[self._spares.servers]))
+        return self.table.scheme.width <= count <= self.table.scheme.width + 1 and count < len(self._spares.servers)
+
+    def _crowds_racks(self, source: Source) -> bool:
+        """Return whether the repairs after a source's losses may have to put two pieces of a group on one rack."""
+        return self._has_few_racks and _loses_racks(source) and source.is_single
+
+    def _exceeds_spares(self, source: Source) -> bool:
+        """Return whether a source destroys racks of several servers, for whose data the others may have no room."""
+        if not _loses_racks(source) or not source.is_single:
+            return False
+        members = source.member[np.searchsorted(self._spares.server_of, self._spares.servers)]
+        return int(np.bincount(members[members >= 0]).max(initial=0)) > max(1, self._spares.count)
 
     def _leaves_gaps(self, source: Source) -> bool:
         """Return whether a source takes out, at random times, machines or racks whose groups find no other disk."""
@@ -356,9 +380,21 @@ class LossEstimator:
             outcome = self._simulate(faults, len(domains) * YEAR, keep_table=True)
             assert outcome.disks is not None
             room_bytes = np.delete(self._spares.disk_bytes, [disk for disks in domains for disk in disks]).sum()
-            state = State(outcome.disks.copy(), bool(room_bytes < self.runs.layout.used_bytes.sum()))
-            self._states[domains] = state if outcome.open_repairs or outcome.misplaced else None
+            state = State(
+                disks=outcome.disks.copy(),
+                is_full=bool(room_bytes < self.runs.layout.used_bytes.sum()),
+                stays_crowded=self.runs.layout.policy.rule is None and self._is_crowded(outcome.disks),
+            )
+            self._states[domains] = state if outcome.open_repairs or outcome.misplaced or state.stays_crowded else None
         return self._states[domains]
+
+    def _is_crowded(self, disks: npt.NDArray[np.integer]) -> bool:
+        """Return whether a rack has more pieces of one group on these ``disks`` than any rack has as placed."""
+        table = self.table
+        rack_of_disk = self.runs.layout.view.rack[self._spares.server_of].astype(np.int64)
+        restored = np.where(disks == table.disk_count, table.disks, disks)
+        repaired = PieceTable(table.scheme, restored, table.lengths, table.disk_count, table.weight)
+        return repaired.max_in(rack_of_disk) > table.max_in(rack_of_disk)
 
     @cached_property
     def _unblocked_waits(self) -> Waits:
@@ -436,7 +472,7 @@ class LossEstimator:
             yield _create_note(
                 "displaced-data",
                 f"{self._displaced_share:.0%} of the losses occur while a zone, rack or host is out and the others "
-                "cannot keep the spread rule",
+                "cannot keep the data apart, or while repairs have left the data crowded",
             )
         if (ratio := self._measure_detection(bottleneck)) > 0.5:
             message = f"detecting lost servers takes {100 * ratio:.0f} % of the time at risk (pangu.heartbeat.timeout)"
@@ -515,22 +551,14 @@ class LossEstimator:
         return Finding(method, total, left_out=", ".join(filter(None, left_out)))
 
     def _shared_racks(self) -> str:
-        """Return a caveat if a rack loss forces two replicas or fragments onto one rack; otherwise empty."""
+        """Return a caveat if racks are lost in bursts that force two pieces onto one rack; otherwise empty."""
         if self.runs.layout.policy.rule is not None:
             return self._unfollowed_displacement()
-        racks, width = self.runs.layout.view.rack, self.table.scheme.width
-        count = len(np.unique(racks[self._spares.servers]))
-        loses_racks = any(
-            source.unit == "rack" and source.effect == "loss" and not source.times_s for source in self.faults.sources
-        )
-        if (
-            self._assumes_spares
-            or not loses_racks
-            or not width <= count <= width + 1
-            or count == len(self._spares.servers)
-        ):
+        is_unfollowed = any(_loses_racks(source) and source not in self._displacing for source in self.faults.sources)
+        if self._assumes_spares or not self._has_few_racks or not is_unfollowed:
             return ""
-        return f"that repairs put two pieces on one rack while fewer than {counted(width, 'rack')} are left"
+        racks = counted(self.table.scheme.width, "rack")
+        return f"that repairs put two pieces on one rack while fewer than {racks} are left"
 
     def _unfollowed_displacement(self) -> str:
         """Return a caveat for sources that repeatedly destroy whole zones or racks in a way that no model follows."""
@@ -668,6 +696,10 @@ class LossEstimator:
             return "the two methods for rare losses contradict each other; another --seed shows whether that is chance"
         runs = math.ceil(1.2 * len(self.outcomes) * FEWEST_EFFECTIVE / max(seen, 1.0))
         return f"plain simulation works with {'about' if seen else 'more than'} {runs:,} runs: --runs {runs}"
+
+
+def _loses_racks(source: Source) -> bool:
+    return source.unit == "rack" and source.effect == "loss" and not source.times_s
 
 
 def _create_note(code: str, message: str) -> Diagnostic:

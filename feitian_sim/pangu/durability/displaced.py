@@ -5,6 +5,9 @@ no room. Until the zone is replaced, the cluster survives less than its spread r
 racks, and for a few hosts that each hold several pieces of a stripe. Under CRUSH the pieces stay missing instead, and
 with a rule of several steps they may do so among any number of domains.
 
+A policy without a spread rule also crowds the pieces, and nothing moves them apart when the domain is replaced. That
+state lasts for the rest of the horizon.
+
 The placement without one, two or three domains is taken from the simulation. Counting or failure biasing estimates the
 losses of each such state, which is weighted by its share of the time. Domains of different sources are not combined.
 """
@@ -36,11 +39,13 @@ _SPARE_DOMAINS = 2
 class State:
     """The placement after repair has done what it can: the disk of each piece, or the number of disks if it is missing.
 
-    ``is_full``: the remaining disks have no room for further repairs.
+    ``is_full``: the remaining disks have no room for further repairs. ``stays_crowded``: repair has put more pieces of a
+    group into one rack than before, and they stay there after the replacement.
     """
 
     disks: npt.NDArray[np.integer]
     is_full: bool
+    stays_crowded: bool = False
 
 
 #: Removes sets of disks one after another, and repairs. Returns None if all groups are whole and keep their rule.
@@ -70,8 +75,10 @@ def displaced_losses(
         if not any(source is other for other in displacing):
             continue
         absence, count = _absence(source, usual, number, horizon_s), len(source.domain)
-        pending = absence.pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
-        shares = binomial(1 - portable_math.exps(-np.minimum(pending, 700.0)), count).mean(axis=0).tolist()
+        shares = _compute_shares(absence, horizon_s)
+        for_good = Absence.of(source, np.full(len(TAILED) - 1, horizon_s), horizon_s)
+        # The share of the time after any of the losses.
+        crowded_ratio = sum(_compute_shares(for_good, horizon_s)[1:])
         order = stream.child(source.name).permutation(count)
         for out in range(1, min(count, len(shares), _DEEPEST + 1)):
             if shares[out] * injections <= NEGLIGIBLE * min(total.incidents.value, total.groups.value / table.groups):
@@ -82,20 +89,39 @@ def displaced_losses(
                 state = without(tuple(tuple(source.disks_of(member).tolist()) for member in members))
                 if state is None:
                     continue
+                own = stream.child(f"{source.name} {out} {start}")
+                is_missing = state.disks == table.disk_count
+                if state.stays_crowded and out == 1:
+                    # The replacement takes the pieces that are missing.
+                    crowded = np.where(is_missing, table.disks, state.disks)
+                    found = _combined(list(_parts(table, crowded, random, usual, estimator, own.child("crowded"))))
+                    total += _weigh(found, crowded_ratio / len(starts), duration_ratio=0.5)
+                    if not is_missing.any():
+                        continue
                 disks, own_waits = state.disks, usual
                 if source.effect == "outage":
                     # What could not be copied is still where it was.
-                    disks = np.where((disks == table.disk_count).any(axis=1, keepdims=True), table.disks, disks)
+                    disks = np.where(is_missing.any(axis=1, keepdims=True), table.disks, disks)
                 elif state.is_full:
                     own_waits = replace(usual, quantiles_s=np.maximum(usual.quantiles_s, length_s / 2))
-                own = stream.child(f"{source.name} {out} {start}")
                 found = _combined(list(_parts(table, disks, random, own_waits, estimator, own)))
-                weight = shares[out] / len(starts)
-                # Further incidents before the domain is back do not count in P(any loss).
-                hazard = found.incidents * (weight / (1 + found.incidents.value * length_s / horizon_s / 2))
-                part = Losses(found.incidents * weight, hazard, found.groups * weight, found.size_bytes * weight)
-                total += part.widened(MODEL_ERROR)
+                total += _weigh(found, shares[out] / len(starts), duration_ratio=length_s / horizon_s)
     return total
+
+
+def _compute_shares(absence: Absence, horizon_s: float) -> list[float]:
+    """Return the share of the horizon in which 0, 1, 2, ... domains of a source are absent."""
+    pending = absence.pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
+    chance = 1 - portable_math.exps(-np.minimum(pending, 700.0))
+    shares: list[float] = binomial(chance, len(absence.source.domain)).mean(axis=0).tolist()
+    return shares
+
+
+def _weigh(found: Losses, weight: float, duration_ratio: float) -> Losses:
+    """Return the losses of a state that holds for ``weight`` of the horizon, each time for ``duration_ratio`` of it."""
+    # Further incidents before the state ends do not count in P(any loss).
+    hazard = found.incidents * (weight / (1 + found.incidents.value * duration_ratio / 2))
+    return Losses(found.incidents * weight, hazard, found.groups * weight, found.size_bytes * weight).widened(MODEL_ERROR)
 
 
 def _absence(source: Source, waits: Waits, number: int, horizon_s: float) -> Absence:

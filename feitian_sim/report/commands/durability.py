@@ -128,7 +128,7 @@ def _tabulate_main(document: Part) -> Table:
         for metric in _list_measured(document)
         if not metric["name"].startswith(_DETAILS)
     ]
-    legend = "For all faults of the scenario, also those at fixed times. At 9 nines, a billionth is lost a year."
+    legend = "For the same failure rates, and also for faults at fixed times. At 9 nines, a billionth is lost a year."
     if is_single:
         legend += " Parentheses show 95 % confidence intervals."
     return Table(
@@ -152,7 +152,7 @@ def tabulate_estimates(document: Part) -> Table:
         rows=rows,
         numeric=range(1, len(variants) + 1),
         legend="Every variant met the same failures. The intervals cover the sampling and the measured repair times. "
-        "The failure rates of the scenario are taken as given.",
+        "The failure rates are taken as given.",
         priority=Priority.DETAIL,
     )
 

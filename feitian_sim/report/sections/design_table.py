@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from feitian_sim.experiments.assessment.model import Missing, RepairOutcome, Risk, Room, UnitLoss
-from feitian_sim.experiments.assessment.rows import describe_consequence
+from feitian_sim.experiments.assessment.model import RACK_LOSS_RATIO, Missing, RepairOutcome, Risk, Room, UnitLoss
+from feitian_sim.experiments.assessment.rows import counts_racks, describe_consequence
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize, format_list, join_words
@@ -206,8 +206,7 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     # With several layouts, the cells have intervals.
     sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]
     if _has_row(table, "design.yearly_"):
-        source = "From the scenario" if assumptions.has_stated_faults else "Defaults, as the scenario has no fault rates"
-        lines["yearly"] = f"{source}: {'; '.join(assumptions.faults)}."
+        lines["yearly"] = _describe_failure_rates(table)
         lines["yearly"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
     if _has_row(table, "design.outage_"):
         lines["outage"] = (
@@ -216,6 +215,27 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
         )
         lines["outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
     return _tabulate_lines("Assumptions", lines.items())
+
+
+def _describe_failure_rates(table: DesignTable) -> str:
+    """Return the failure rates behind the annual probability of loss, how to change them, and what is never lost."""
+    assumptions = table.assumptions
+    source = "From the scenario"
+    if not assumptions.has_stated_faults:
+        source = "With default rates for disks and machines, as the scenario states none"
+    sentences = [f"{source}: {'; '.join(assumptions.faults)}."]
+    if not assumptions.has_stated_rack_loss and any(map(counts_racks, table.columns)):
+        sentences.append(
+            f"Each rack is assumed to be lost at {100 * RACK_LOSS_RATIO:g} % a year, and replaced after a day. To change "
+            "that rate, add a fault rack-power-loss with your rate and machine_loss_probability: 100%."
+        )
+    never_lost = [f"a {level} by itself" if level != "zone" else "a whole zone" for level in assumptions.never_lost]
+    risks = (assessment.yearly for column in table.columns for assessment in column.assessments)
+    if any(isinstance(risk, Risk) and risk.rack_caveat for risk in risks):
+        never_lost.append("the only rack of a cluster, a rack that is unknown")
+    never_lost.append("the whole site")
+    sentences.append(f"Never lost: {', '.join(never_lost)}.")
+    return " ".join(sentences)
 
 
 def _group_rows(table: DesignTable, rows_by_design: Iterable[Sequence[Row]]) -> list[Row | Heading]:

@@ -18,9 +18,9 @@ from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions, Missing
 from feitian_sim.experiments.assessment.risks import (
     OUTAGE_LOSS_RATIO,
-    describe_faults,
     estimate_outage_risk,
     estimate_yearly_risk,
+    select_yearly_faults,
 )
 from feitian_sim.experiments.losses.estimator import LossEstimator
 from feitian_sim.experiments.losses.figures import YEAR_S
@@ -52,7 +52,8 @@ def create_design(*settings: str) -> Design:
 
 def test_only_recurring_faults_count_and_the_defaults_stand_in():
     def describe(*faults: str) -> tuple[tuple[str, ...], bool]:
-        return describe_faults(create_design(f"faults=[{', '.join(faults)}]").loaded)
+        yearly = select_yearly_faults(create_design(f"faults=[{', '.join(faults)}]").loaded)
+        return yearly.describe(), not yearly.device_defaults
 
     once = f"{{at: 5m, {OUTAGE}}}"
     defaults, has_stated = describe(once)
