@@ -148,7 +148,6 @@ def _combine(name: str, cells: Sequence[Cell]) -> Cell:
     return Cell(
         value=mean(values),
         interval=compute_metric_interval(name, values),
-        qualifier=next((cell.qualifier for cell in cells if cell.qualifier), ""),
         is_lower_bound=any(cell.is_lower_bound for cell in cells),
         outcome=outcome,
         reason=reason,

@@ -105,6 +105,12 @@ def displaced_losses(
                 elif state.is_full:
                     own_waits = replace(usual, quantiles_s=np.maximum(usual.quantiles_s, length_s / 2))
                 found = _combined(list(_parts(table, disks, random, own_waits, estimator, own)))
+                if out > 1 and start == 0:
+                    # If the term is negligible, one set of domains stands for all.
+                    term = _weigh(found, shares[out], duration_ratio=length_s / horizon_s)
+                    if _is_negligible(term, total):
+                        total += term
+                        break
                 total += _weigh(found, shares[out] / len(starts), duration_ratio=length_s / horizon_s)
     return total
 
@@ -115,6 +121,13 @@ def _compute_shares(absence: Absence, horizon_s: float) -> list[float]:
     chance = 1 - portable_math.exps(-np.minimum(pending, 700.0))
     shares: list[float] = binomial(chance, len(absence.source.domain)).mean(axis=0).tolist()
     return shares
+
+
+def _is_negligible(term: Losses, total: Losses) -> bool:
+    return (
+        0 < term.incidents.value <= NEGLIGIBLE * total.incidents.value
+        and term.size_bytes.value <= NEGLIGIBLE * total.size_bytes.value
+    )
 
 
 def _weigh(found: Losses, weight: float, duration_ratio: float) -> Losses:

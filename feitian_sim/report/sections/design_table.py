@@ -232,7 +232,7 @@ def _describe_failure_rates(table: DesignTable) -> str:
     never_lost = [f"a {level} by itself" if level != "zone" else "a whole zone" for level in assumptions.never_lost]
     risks = (assessment.yearly for column in table.columns for assessment in column.assessments)
     if any(isinstance(risk, Risk) and risk.rack_caveat for risk in risks):
-        never_lost.append("the only rack of a cluster, a rack that is unknown")
+        never_lost.append("the only rack of a cluster, the rack of a host that has no known rack")
     never_lost.append("the whole site")
     sentences.append(f"Never lost: {', '.join(never_lost)}.")
     return " ".join(sentences)

@@ -35,8 +35,10 @@ def create_design(*settings: str) -> Design:
     return Design(load_text(CELL, overrides=settings))
 
 
-def run_command(folder: Path, command: str, *options: str, code: ExitCode = ExitCode.DONE) -> dict[str, Any]:
-    (folder / "cell.yaml").write_text(CELL, encoding="utf-8")
+def run_command(
+    folder: Path, command: str, *options: str, code: ExitCode = ExitCode.DONE, text: str = CELL
+) -> dict[str, Any]:
+    (folder / "cell.yaml").write_text(text, encoding="utf-8")
     call = [command, str(folder / "cell.yaml"), *options, "-o", str(folder / "out"), "--no-figures", "-q", "-j", "1"]
     assert invoke(call) == code
     (path,) = folder.glob(f"out/*/{'assessment' if command == 'assess' else command}.json")
@@ -71,7 +73,7 @@ def test_a_rack_that_an_importer_invented_is_not_lost(tmp_path: Path, racks: tup
     list_machines([*map(Host, ("ada", "bob", "core1")), *(Host(f"in-{rack}", rack=rack) for rack in racks)], imported)
     rows = [f"{row['name']},{row['rack']}" for row in imported.machines]
     (tmp_path / "machines.csv").write_text("\n".join(["name,rack", *rows, ""]), encoding="utf-8")
-    text = "name: imported\nduration: 1h\ncluster: {machines: machines.csv}\npangu: {dataset: {bytes: 1GB}}\n"
+    text = "name: imported\nduration: 1h\ncluster: {machine_list: {file: machines.csv}}\npangu: {dataset: {bytes: 1GB}}\n"
     (tmp_path / "cell.yaml").write_text(text, encoding="utf-8")
     losses = select_yearly_faults(load(tmp_path / "cell.yaml")).rack_defaults
     assert tuple(rack for fault in losses for rack in fault.target.rack) == racks
@@ -99,7 +101,6 @@ def test_hdfs_matches_the_closed_form_with_lost_racks(faults: str, rack_rate: fl
     overlaps = 42 * 0.02 * (last_copy_years + disk_years) + 21 * 0.01 * (last_copy_years + machine_years)
     closed_form = 8 * rack_rate * (overlaps + 7 * rack_rate * last_copy_years)
     chance = estimate_yearly_risk(design).chance.value
-    print("RATIO", chance, closed_form)
     assert 0.5 < chance / closed_form < 2
     if faults == "[]":
         assert chance > 100 * estimate_yearly_risk(create_design()).chance.value
@@ -130,16 +131,16 @@ def test_a_code_that_one_rack_destroys_loses_data_at_the_rate_of_racks():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("axis", "chosen", "qualified"),
-    [("cluster.racks=1,3", "cluster.racks=3", [True, False]), ("pangu.replicas=2,3", "pangu.replicas=3", [True, True])],
+    ("axis", "qualified"),
+    [("cluster.racks=1,5", [True, False]), ("pangu.replicas=2,3", [True, True])],
 )
-def test_one_rack_loses_only_against_a_design_that_counts_racks(tmp_path: Path, capsys, axis, chosen, qualified):
-    cluster = "cluster={racks: 1, machines_per_rack: 4, machine: {disk: {capacity: 20GB}}}"
+def test_one_rack_loses_only_against_a_design_that_counts_racks(tmp_path: Path, capsys, axis, qualified):
+    cluster = "cluster={racks: 1, machines_per_rack: 4, machine: {disks: 1, disk: {capacity: 20GB}}}"
     options = "--set", cluster, "--set", f"expect=[{YEARLY} < 1%]", "--objective", YEARLY, "--incidents", "disk"
     code = ExitCode.DONE if all(qualified) else ExitCode.FAILED
     table = run_command(tmp_path, "assess", "--vary", axis, *options, code=code)
     cells = [column["cells"][YEARLY] for column in table["columns"]]
-    assert table["chosen"] == [chosen]
+    assert table["chosen"] == [table["columns"][1]["label"]]
     assert ["one rack" in cell["qualifier"] for cell in cells] == qualified
     assert [cell["is_comparable"] for cell in cells] == [all(qualified), True]
     screen = " ".join(capsys.readouterr().out.split())
@@ -149,11 +150,11 @@ def test_one_rack_loses_only_against_a_design_that_counts_racks(tmp_path: Path, 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "settings", [["extends=ceph", "cluster.racks=1", "cluster.machines_per_rack=6"], ["pangu.placement=hdfs"]]
+    ("preset", "cluster"), [("ceph", "{racks: 1, machines_per_rack: 6}"), ("hdfs", "{racks: 6}")], ids=["ceph", "hdfs"]
 )
-def test_durability_has_one_set_of_faults_without_stated_rates(tmp_path: Path, settings: list[str]):
-    options = [word for setting in (*settings, "durability.precision=0.05") for word in ("--set", setting)]
-    document = run_command(tmp_path, "durability", *options, "--runs", "1")
+def test_durability_has_one_set_of_faults_without_stated_rates(tmp_path: Path, preset: str, cluster: str):
+    options = "--set", f"cluster={cluster}", "--set", "durability.precision=0.05", "--runs", "1"
+    document = run_command(tmp_path, "durability", *options, text=f"extends: {preset}\n{CELL}")
     figures = {name: figure["value"] for name, figure in document["variants"][0]["figures"].items()}
     assert figures["durability.lost_bytes"] == pytest.approx(
         figures[YEARLY] * figures["design.yearly_loss_bytes"], rel=0.35
