@@ -158,17 +158,13 @@ def test_a_fault_that_no_method_follows_makes_the_answer_a_bound(answer):
 
 
 @pytest.mark.slow
-def test_repairs_without_room_make_the_answer_a_bound(answer):
-    full = (
-        "--set",
+def test_repairs_without_room_make_the_answer_a_bound(cell: Path):
+    settings = (
         "cluster={_replace: true, racks: 3, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}}",
-        "--runs",
-        "2",
+        "faults=[{kind: machine-loss, at: 1h, target: {machine: r0/m0}}]",
+        "durability.horizon=4h",
     )
-    document, _ = answer(
-        *full, "--set", "faults=[{kind: machine-loss, at: 1h, target: {machine: r0/m0}}]", "--horizon", "4h"
-    )
-    assert "repairs are stuck" in document["variants"][0]["left_out"]
+    assert "repairs are stuck" in LossEstimator(load(cell, settings, runs=2)).verdict().answer.left_out
 
 
 @pytest.mark.slow

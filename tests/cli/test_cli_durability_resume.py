@@ -74,7 +74,11 @@ def test_workers_give_the_same_study(cell: Path, capsys):
 @pytest.mark.slow
 def test_weighted_rows_have_the_chance_of_loss_of_single_chunks(cell: Path):
     """8,000 chunks take 22 % of the 32,480 sets of three disks on distinct machines, and 500 rows only 1.5 %."""
-    single, weighted = (estimate_yearly_risk(Design(load(cell, keys))) for keys in ((), ("pangu.max_pieces=1500",)))
+    # In one rack only disks fail, so that the sampling error is far below the tolerance.
+    one_rack = "cluster.racks=1", "cluster.machines_per_rack=30"
+    single, weighted = (
+        estimate_yearly_risk(Design(load(cell, (*one_rack, *keys)))) for keys in ((), ("pangu.max_pieces=1500",))
+    )
     assert weighted.chance.value == pytest.approx(single.chance.value, rel=0.1)
 
 

@@ -222,7 +222,7 @@ def _describe_failure_rates(table: DesignTable) -> str:
     assumptions = table.assumptions
     source = "From the scenario"
     if not assumptions.has_stated_faults:
-        source = "With default rates for disks and machines, as the scenario states none"
+        source = "Defaults, as the scenario has no rates for disks or machines"
     sentences = [f"{source}: {'; '.join(assumptions.faults)}."]
     if not assumptions.has_stated_rack_loss and any(map(counts_racks, table.columns)):
         sentences.append(

@@ -19,7 +19,9 @@ PIECE_BYTES = 2**26
 @pytest.mark.parametrize(("replace_s", "is_limit"), [(1, False), (86400, True)])
 def test_a_rare_rebuild_counts_and_only_a_slow_replacement_limits_it(replace_s: int, is_limit: bool) -> None:
     """One slot rebuilds a disk's 291 pieces, each in 67 MB / 50 MB/s + 0.45 s. The mean one waits for half."""
-    document = variant_document(load(CASE, [f"faults[0].replace_after={replace_s}s"]))
+    # In one rack, no default loss of racks adds to the repairs.
+    one_rack = "cluster.racks=1", "cluster.machines_per_rack=3"
+    document = variant_document(load(CASE, [*one_rack, f"faults[0].replace_after={replace_s}s"]))
     figures = document["figures"]
     rebuilt = 3 * 0.02 * 291
     assert figures["durability.repair_read_bytes"]["value"] == pytest.approx((rebuilt + 3) * 2 * PIECE_BYTES, rel=0.02)
