@@ -159,9 +159,17 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
     ):
         # The user's class may ignore the keys.
         set_by = ("components.repair_planner",) if has_own_planner else keys
-        if is_full_of_copies and name != "starts":
-            set_by = ()
-        slots.append(Usage(name=name, label=label, mean_ratio=means.get(name, 0.0), phrase=AT_THE_LIMIT, keys=set_by))
+        is_limit = name == "starts" or not is_full_of_copies
+        slots.append(
+            Usage(
+                name=name,
+                label=label,
+                mean_ratio=means.get(name, 0.0),
+                phrase=AT_THE_LIMIT,
+                keys=set_by if is_limit else (),
+                is_limit=is_limit,
+            )
+        )
     return select_used(
         [
             *(usage.drop_keys_below(_MIN_LIMIT_RATIO) for usage in slots),
@@ -201,7 +209,7 @@ def _list_copy_costs(
     ):
         ratio = min(1.0, cost_ns / SECOND / held_s)
         phrase = f"{{share}} of the time of each {noun}"
-        yield Usage(name=name, label=label, mean_ratio=ratio, phrase=phrase, keys=keys)
+        yield Usage(name=name, label=label, mean_ratio=ratio, phrase=phrase, keys=keys, is_limit=False)
 
 
 def _measure_held_s(activity: str, tables: Tables) -> float:

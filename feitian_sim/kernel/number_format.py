@@ -22,9 +22,10 @@ _SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
     "s": ((86400 * 365.25, "years"), (86400, "d"), (3600, "h"), (60, "min"), (1, "s"), (1e-3, "ms"), (1e-6, "µs")),
     **{unit: tuple((factor, prefix + unit) for factor, prefix in _PREFIXES) for unit in ("B", "B/s", "bit/s")},
 }
-#: The unit of a small probability, and its multiples by the smallest value for which each is used.
-CHANCE = "chance"
-_CHANCE_SCALES = {1e-3: (0.01, "%"), 1e-9: (1e-6, "per million"), 1e-12: (1e-9, "per billion"), 0.0: (1.0, "")}
+#: The units of values that are written as ``1 in 56 million`` and as ``$101``.
+PROBABILITY = "probability"
+DOLLARS = "dollars"
+_LARGE_NUMBERS = ((1e12, "trillion"), (1e9, "billion"), (1e6, "million"))
 _ALIASES: Mapping[str, str] = {"bytes": "B", "bytes_per_s": "B/s", "bps": "bit/s"}
 
 
@@ -41,22 +42,38 @@ def format_quantity(value: float | None, unit: str) -> str:
 
     Lower bounds, missing and infinite values are written as by :func:`format_number`.
     """
-    return _format_in(value, *choose_scale([value], unit))
+    return format_in_scale(value, *choose_scale([value], unit))
 
 
-def _format_in(value: float | None, factor: float, unit: str) -> str:
+def format_in_scale(value: float | None, factor: float, unit: str) -> str:
+    """A value in the multiple that :func:`choose_scale` has returned."""
     if value is None or math.isnan(value):
         return "-"
     if math.isinf(value):
         return "?"
     if isinstance(value, AtLeast):
-        return f"{'>' if value else '≥'} {_format_in(float(value), factor, unit)}"
+        return f"{'>' if value else '≥'} {format_in_scale(float(value), factor, unit)}"
     if unit == "ratio":
         return f"{_percentage(value)} %"
+    if unit == PROBABILITY:
+        return format_probability(value)
+    if unit == DOLLARS:
+        return f"${_digits(value)}"
     if unit.startswith("1/"):
         return _digits(value) + unit[1:]
     text = _digits(value / factor)
     return "1 year" if (text, unit) == ("1", "years") else f"{text} {unit}".rstrip()
+
+
+def format_probability(probability: float) -> str:
+    """A probability in [0, 1] with two significant digits: ``1 in 770``, ``1 in 56 million``, ``1 in 2.5e18``, ``0``."""
+    if probability <= 0:
+        return "0"
+    count = float(f"{1 / probability:.2g}")
+    if count >= 1000 * _LARGE_NUMBERS[0][0]:
+        return f"1 in {count:.2g}".replace("e+", "e")
+    factor, name = next((scale for scale in _LARGE_NUMBERS if count >= scale[0]), (1.0, ""))
+    return f"1 in {_digits(count / factor)} {name}".rstrip()
 
 
 def format_seconds(seconds: float | None) -> str:
@@ -70,8 +87,6 @@ def choose_scale(values: Sequence[float | None], unit: str) -> tuple[float, str]
     It is that of the smallest positive value, unless the largest is over a thousand times that.
     """
     sizes = [abs(value) for value in values if value and math.isfinite(value)]
-    if unit == CHANCE:
-        return next(scale for limit, scale in _CHANCE_SCALES.items() if min(sizes, default=1.0) >= limit)
     size = max(min(sizes), max(sizes) / 1000) if sizes else 0.0
     if unit == "s" and 0.1 <= size < 1 <= max(sizes):
         size = 1.0
@@ -81,14 +96,14 @@ def choose_scale(values: Sequence[float | None], unit: str) -> tuple[float, str]
 def format_row(values: Sequence[float | None], unit: str) -> list[str]:
     """Format the values of a row or column as :func:`format_quantity` does, but all in one multiple of ``unit``."""
     factor, name = choose_scale(values, unit)
-    return [_format_in(value, factor, name) for value in values]
+    return [format_in_scale(value, factor, name) for value in values]
 
 
 def format_labelled(label: str, values: Sequence[float | None], unit: str) -> list[str]:
     """Return a label with the unit of a row or column, and then its plain numbers: ``["latency, ms", "72", "60"]``."""
     factor, name = choose_scale(values, unit)
     symbol = "%" if name == "ratio" else name.removeprefix("1")
-    cells = [_format_in(value, factor, name if name == "ratio" else "").removesuffix(" %") for value in values]
+    cells = [format_in_scale(value, factor, name if name == "ratio" else "").removesuffix(" %") for value in values]
     if symbol.startswith("/"):
         symbol = "per second" if symbol == "/s" else f"per {symbol[1:]}"
     return [f"{label}, {symbol}" if symbol else label, *cells]

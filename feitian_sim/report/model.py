@@ -63,6 +63,8 @@ class Cell:
 
     text: str
     mark: Mark | None = None
+    #: In a table: a few words in small print below the value.
+    note: str = ""
 
     def __str__(self) -> str:
         if self.mark is None or self.mark not in SYMBOLS:
@@ -112,6 +114,8 @@ class Table:
     is_continuation: bool = False
     #: Whether the screen splits a wide table into parts rather than wrap its first column.
     has_whole_labels: bool = False
+    #: Labels that are kept whole are still wrapped beyond this many characters, if the table would be too wide.
+    max_label_width: int = 52
     #: Whether the page has it beside the main figure, as it has the tables of the summary.
     is_beside_figure: bool = False
     #: The table that this one abridges for the screen. The page and a notebook show that table instead.

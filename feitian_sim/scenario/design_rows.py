@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from feitian_sim.kernel.measures.metric import Direction
+from feitian_sim.kernel.number_format import DOLLARS, PROBABILITY
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.renamed import renamed_metric
 
@@ -17,6 +18,8 @@ PREFIX = "design."
 LEVELS = ("disk", "machine", "rack", "power_domain", "zone")
 #: The rows that exist once for each named loss, as in ``design.named_at_risk_s[machine=ada]``.
 NAMED_ROWS = ("design.named_at_risk_s", "design.named_last_copy_s", "design.named_fill_ratio")
+#: In a label, this stands for the level or the name of what fails, which depends on the table.
+ANY_UNIT = "unit"
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,8 +29,19 @@ class DesignRow:
     name: str
     label: str
     unit: str
-    better: Direction
+    better: Direction | None
     definition: str
+
+    def format_label(self, level: str | None) -> str:
+        """Return the label in a table in which a unit of this level fails, such as ``power_domain``."""
+        return self.label.replace(f" {ANY_UNIT}", f" {(level or ANY_UNIT).replace('_', ' ')}")
+
+    @property
+    def display_unit(self) -> str:
+        """The unit in which :mod:`feitian_sim.kernel.number_format` writes its values."""
+        if self.name.endswith("_loss_ratio"):
+            return PROBABILITY
+        return DOLLARS if self.name.startswith("design.usd_") else self.unit
 
 
 def _list_rows() -> Iterator[DesignRow]:
@@ -35,7 +49,7 @@ def _list_rows() -> Iterator[DesignRow]:
     for level, noun in nouns.items():
         yield DesignRow(
             name=f"design.tolerated_{level}s_count",
-            label=f"{noun}s lost without loss of data",
+            label=f"{noun}s that can fail without data loss",
             unit="",
             better="higher",
             definition=f"The most {noun}s that can be lost at once without loss of data, for the worst choice and "
@@ -44,7 +58,7 @@ def _list_rows() -> Iterator[DesignRow]:
     for level, noun in nouns.items():
         yield DesignRow(
             name=f"design.tolerated_available_{level}s_count",
-            label=f"{noun}s lost without loss of service",
+            label=f"{noun}s that can fail without an outage",
             unit="",
             better="higher",
             definition=f"The most {noun}s that can be lost at once while all data can be read and new data can be "
@@ -53,14 +67,14 @@ def _list_rows() -> Iterator[DesignRow]:
         )
     yield DesignRow(
         name="design.capacity_bytes",
-        label="capacity",
+        label="capacity up to the fill limit",
         unit="B",
         better="higher",
         definition="The user data at which the fullest disk reaches the fill limit, with no reserve for a repair.",
     )
     yield DesignRow(
         name="design.usable_bytes",
-        label="usable capacity",
+        label=f"capacity with room to rebuild a {ANY_UNIT}",
         unit="B",
         better="higher",
         definition="The user data at which no disk exceeds the fill limit, before or after the repair of any one unit "
@@ -70,7 +84,7 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.usd_per_year",
-        label="cost per year, USD",
+        label="cost of the cluster per year",
         unit="",
         better="lower",
         definition="The yearly cost of the whole cluster, by `cluster.costs`: the price of its machines and disks over "
@@ -78,17 +92,17 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.usd_per_tb_year",
-        label="cost per TB and year, USD",
+        label="cost per TB of capacity per year",
         unit="",
         better="lower",
         definition="`design.usd_per_year` over `design.capacity_bytes`.",
     )
     yield DesignRow(
         name="design.yearly_loss_ratio",
-        label="chance of a loss in a year",
+        label="annual probability of data loss",
         unit="ratio",
         better="lower",
-        definition="The chance that any data is lost in a year, with simulated repair times. It counts the "
+        definition="The probability that any data is lost in a year, with simulated repair times. It counts the "
         "scenario's recurring faults. Without a rate for disks or machines, 2 % of the disks and 1 % of the machines "
         "are lost in a year. Without a rate for the loss of racks, 0.1 % of the racks are. The only rack of a cluster "
         "is never lost, nor is the rack of a host that was imported without one. A value without lost racks says so. "
@@ -96,22 +110,22 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.yearly_loss_bytes",
-        label="size of a loss in a year",
+        label="expected size of a data loss, if one occurs",
         unit="B",
         better="lower",
         definition="The expected user data that is lost in a year, given any loss under the recurring faults.",
     )
     yield DesignRow(
         name="design.outage_loss_ratio",
-        label="chance of a loss in a power outage",
+        label="probability of data loss if 1 % of machines fail at once",
         unit="ratio",
         better="lower",
-        definition="The chance that any data is lost in one power outage, from which each machine fails to return "
-        "with a small, equal chance. It is not part of `design.yearly_loss_ratio`.",
+        definition="The probability that any data is lost in one power outage, from which each machine fails to return "
+        "with a small, equal probability. It is not part of `design.yearly_loss_ratio`.",
     )
     yield DesignRow(
         name="design.outage_loss_bytes",
-        label="size of a loss in a power outage",
+        label="expected size of a data loss if 1 % of machines fail at once",
         unit="B",
         better="lower",
         definition="The expected user data that is lost, given a loss in a power outage.",
@@ -119,21 +133,35 @@ def _list_rows() -> Iterator[DesignRow]:
     for level, noun in nouns.items():
         yield DesignRow(
             name=f"design.{level}_at_risk_s",
-            label=f"mean time at risk after the loss of a {noun}",
+            label=f"mean time degraded after a {noun} failure",
             unit="s",
             better="lower",
             definition=f"The time from the loss of a {noun} until all data has its redundancy again, under the loads "
             f"and without a replacement. It is the mean over the {noun}s.",
         )
-    yield from _list_loss_rows("worst", "The maximum over the lost units of the reserved level.")
-    yield from _list_loss_rows("named", "It is of a loss that is named in brackets, such as `[machine=ada]`.")
+    yield from _list_loss_rows(
+        "worst", f"the worst {ANY_UNIT} failure", "The maximum over the lost units of the reserved level."
+    )
+    yield DesignRow(
+        name="design.worst_utilisation_ratio",
+        label=f"most utilised resource during the worst {ANY_UNIT} repair",
+        unit="ratio",
+        better=None,
+        definition="The highest row of the table *Utilisation during repair* in a run that loses the unit with the "
+        "longest repair. For hardware, it is the utilisation of the busiest disk or link. For concurrent repairs, it is "
+        "the share of the time at their limit; they do not count if the repair fills some hardware, which keeps them all "
+        "taken.",
+    )
+    yield from _list_loss_rows(
+        "named", f"the failure of a {ANY_UNIT}", "It is of a loss that is named in brackets, such as `[machine=ada]`."
+    )
     run = "It is of one run with requests, in which all designs lose the same unit."
-    phases = {"before": "before the loss", "repair": "during the repair"}
+    phases = {"before": f"before a {ANY_UNIT} failure", "repair": f"during a {ANY_UNIT} repair"}
     for operation in ("read", "write"):
         for phase, words in phases.items():
             yield DesignRow(
                 name=f"design.{operation}_p99_{phase}_s",
-                label=f"{operation} p99 {words}",
+                label=f"{operation} latency (p99) {words}",
                 unit="s",
                 better="lower",
                 definition=f"The 99th percentile of the latency of {operation}s {words}. {run}",
@@ -141,14 +169,14 @@ def _list_rows() -> Iterator[DesignRow]:
     for phase, words in phases.items():
         yield DesignRow(
             name=f"design.throughput_{phase}_per_s",
-            label=f"throughput {words}",
+            label=f"client throughput {words}",
             unit="1/s",
             better="higher",
             definition=f"The requests per second that the closed loads complete {words}. {run}",
         )
     yield DesignRow(
         name="design.switch_ratio",
-        label="must move to switch, at least",
+        label="data to move from the current design",
         unit="ratio",
         better="lower",
         definition="The data that must be written to get this design's layout, and with it the other values of its "
@@ -168,7 +196,7 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.growth_balancing_s",
-        label="time until balanced after a rack is added",
+        label="rebalancing time after a rack is added",
         unit="s",
         better="lower",
         definition="The time for which data is moved after a rack is added.",
@@ -182,24 +210,24 @@ def _list_rows() -> Iterator[DesignRow]:
     )
 
 
-def _list_loss_rows(kind: str, scope: str) -> Iterator[DesignRow]:
+def _list_loss_rows(kind: str, failure: str, scope: str) -> Iterator[DesignRow]:
     yield DesignRow(
         name=f"design.{kind}_at_risk_s",
-        label=f"{kind} loss: time at risk",
+        label=f"time degraded after {failure}",
         unit="s",
         better="lower",
         definition=f"The time from a loss until all data has its redundancy again. {scope}",
     )
     yield DesignRow(
         name=f"design.{kind}_last_copy_s",
-        label=f"{kind} loss: time on the last copy",
+        label=f"time without redundancy after {failure}",
         unit="s",
         better="lower",
-        definition=f"The time after a loss in which some data could not lose another piece. {scope}",
+        definition=f"The time after a loss in which some data could not lose another replica or shard. {scope}",
     )
     yield DesignRow(
         name=f"design.{kind}_fill_ratio",
-        label=f"{kind} loss: fullest disk afterwards",
+        label=f"fullest disk after {failure}",
         unit="ratio",
         better="lower",
         definition=f"The fill of the fullest disk after the repair of a loss. {scope}",
@@ -230,4 +258,4 @@ def find_row(name: str) -> DesignRow:
     level, _, unit = loss.partition("=")
     if level not in LEVELS or not unit:
         raise ValueError(f"{name} must name what is lost, as in {plain_name}[machine=r0/m1]")
-    return replace(row, name=name, label=row.label.replace("named loss", f"loss of {level.replace('_', ' ')} {unit}"))
+    return replace(row, name=name, label=row.label.replace(f"a {ANY_UNIT}", f"{level.replace('_', ' ')} {unit}"))

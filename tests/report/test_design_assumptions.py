@@ -6,4 +6,4 @@ from tests.support.design_tables import create_assessment, create_table
 
 def test_the_reserve_includes_the_smaller_units_that_can_limit_capacity() -> None:
     lines = dict(row.cells for row in _tabulate_assumptions(create_table({"crush": create_assessment()})).rows)
-    assert "any one rack or smaller unit is rebuilt" in lines["usable"]
+    assert "any one rack or smaller unit is rebuilt" in lines["Capacity"]

@@ -2,28 +2,46 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from dataclasses import replace
 
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment.model import Assessment, Missing, RepairOutcome
-from feitian_sim.experiments.assessment.table import DesignTable
+from feitian_sim.experiments.assessment.choice import choose_design
+from feitian_sim.experiments.assessment.model import Assessment, Clients, Missing, RepairOutcome
+from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO
+from feitian_sim.experiments.assessment.table import Cell, DesignTable
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.survey.levels import QuorumSurvival
 from feitian_sim.report.commands.assessment import describe_assessment
+from feitian_sim.report.commands.durability import format_cells
 from feitian_sim.report.figures.drawing.style import POLICY_STYLES
 from feitian_sim.report.figures.study.designs import DesignPlots, average_curves, combine_chances, draw_designs
 from feitian_sim.report.formats.html import format_page
+from feitian_sim.report.formats.notebook import format_cell
 from feitian_sim.report.formats.terminal import format_screen
-from feitian_sim.report.model import Text
-from feitian_sim.report.sections.design_rows import list_rows
-from tests.support.design_tables import create_assessment, create_loss, create_risk, create_table
+from feitian_sim.report.model import Heading, Mark, Row, Text
+from feitian_sim.report.sections.design_table import tabulate_designs
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, find_row
+from feitian_sim.scenario.expectations import parse_expectation
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.reference.labels import explain_label
+from tests.support.design_tables import SETUP, create_assessment, create_loss, create_risk, create_table
+
+RACKS = "design.tolerated_racks_count"
 
 
 def read_cells(table: DesignTable, name: str) -> list[str]:
-    return next(list(row.cells) for row in list_rows(table) if name in row.metrics)
+    """Return the label and the cells of a row, with their marks."""
+    return next(list(map(str, row.cells)) for row in tabulate_designs(table).value_rows if name in row.metrics)
+
+
+def list_marks(table: DesignTable, name: str) -> list[Mark | None]:
+    row = next(row for row in tabulate_designs(table).value_rows if name in row.metrics)
+    return [cell.mark for cell in row.list_cells()[1:]]
 
 
 def list_summary_sentences(table: DesignTable) -> list[str]:
@@ -31,26 +49,81 @@ def list_summary_sentences(table: DesignTable) -> list[str]:
     return [sentence for text in texts if text.is_summary for sentence in text.sentences]
 
 
-def test_the_table_has_one_unit_for_each_row():
+def test_rows_stand_under_headings_with_one_value_and_its_unit_in_each_cell():
     table = create_table({"pangu": create_assessment(), "copyset": create_assessment(4)})
-    assert [list(row.cells) for row in list_rows(table)] == [
-        ["survives disks/machines/racks", "2/2/1", "2/2/1"],
-        ["  with service continuing", "1/1/1", "1/1/1"],
-        ["capacity, TB", "425", "106"],
-        ["  cost per TB and year, USD", "100", "400"],
-        ["usable, room to rebuild a rack, TB", "380", "95"],
-        ["cost per year, USD", "38,000", "38,000"],
-        ["loss in a year, chance per million", "0.013", "0.052"],
-        ["  size of a loss, GB", "1", "1"],
-        ["loss in a power outage, chance per million", "1,300", "20"],
-        ["  size of a loss, GB", "240", "15,000"],
-        ["mean time at risk: a disk, h", "1.2", "4.8"],
-        ["  a rack, h", "14", "56"],
-        ["worst rack: time at risk, h", "14", "56"],
-        ["  time on the last copy, h", "0", "0"],
-        ["  fullest disk afterwards, %", "70", "70"],
-        ["must move to switch, at least, %", "today", "50"],
-    ]
+    rows = tabulate_designs(table).rows
+    assert isinstance(rows[0], Heading)
+    assert [name for row in rows if isinstance(row, Row) for name in row.metrics] == [row.name for row in table.rows]
+    expected = {
+        "design.tolerated_racks_count": ["1", "1"],
+        "design.capacity_bytes": ["* 425 TB", "✗ 106 TB"],
+        "design.usable_bytes": ["* 380 TB", "✗ 95 TB"],
+        "design.usd_per_tb_year": ["* $100", "$400"],
+        "design.yearly_loss_ratio": ["* 1 in 77 million", "1 in 19 million"],
+        "design.outage_loss_ratio": ["1 in 770", "* 1 in 49,000"],
+        "design.outage_loss_bytes": ["* 240 GB", "15 TB"],
+        "design.rack_at_risk_s": ["* 14 h", "56 h"],
+        "design.worst_fill_ratio": ["70 %", "70 %"],
+        "design.switch_ratio": ["-", "50 %"],
+    }
+    assert {name: read_cells(table, name)[1:] for name in expected} == expected
+
+
+def test_explain_finds_every_label_as_it_is_printed():
+    incidents = {"rack": (create_loss("rack", 3),), "power_domain=p1": (create_loss("power_domain", 3),)}
+    table = create_table({"a": create_assessment(incidents=incidents, clients=create_clients(1))})
+    labels = {str(row.cells[0]): row.metrics[0] for row in tabulate_designs(table).value_rows}
+    assert len(labels) == len(table.rows)
+    for label, name in labels.items():
+        assert find_row(name).definition in [meaning.description for meaning in explain_label(label)], label
+    share = format_quantity(OUTAGE_LOSS_RATIO, "ratio")
+    assert all(share in row.label for name, row in DESIGN_ROWS.items() if name.startswith("design.outage_"))
+
+
+def test_a_missed_requirement_is_marked_in_every_format():
+    designs = {"spread": create_assessment(tolerated={"rack": 2}), "hdfs": create_assessment(tolerated={"rack": 1})}
+    lines = [parse_expectation(text, library()) for text in (f"{RACKS} >= 2", "design.yearly_loss_ratio < 1e-9")]
+    table = choose_design(create_table(designs), lines, None, library())
+    assert list_marks(table, RACKS) == [Mark.BEST, Mark.FAILING]
+    assert "(1 in 1 billion): it has 1 in 77 million" in table.answer[1]
+    report = describe_assessment(table)
+    assert re.search(r"without data loss +\* 2 +✗ 1\n", format_screen(report))
+    assert re.search(r'failing">✗ 1<', format_cell(report, ""))
+
+
+def create_clients(p99_s: float) -> Clients:
+    return Clients(
+        level="rack",
+        unit="r0",
+        p99_before_s={"read": p99_s},
+        p99_repair_s={"read": p99_s},
+        throughput_before_per_s=100 / p99_s,
+        throughput_repair_per_s=50 / p99_s,
+        metrics={},
+    )
+
+
+def test_the_best_must_lead_by_more_than_the_error_and_is_never_a_p99():
+    close = create_table({"a": create_assessment(), "b": create_assessment(1.01), "c": create_assessment(1.5)})
+    for name in ("design.usable_bytes", "design.yearly_loss_ratio", "design.rack_at_risk_s"):
+        assert list_marks(close, name) == [None] * 3
+    risk = create_risk(1e-8)
+    vague = create_assessment(yearly=replace(risk, chance=replace(risk.chance, high=5e-8)), clients=create_clients(1))
+    table = create_table({"a": vague, "b": create_assessment(2, clients=create_clients(9))})
+    assert list_marks(table, "design.yearly_loss_ratio") == [None, None]
+    assert list_marks(table, "design.throughput_repair_per_s") == [Mark.BEST, None]
+    assert list_marks(table, "design.read_p99_repair_s") == list_marks(table, "design.read_p99_before_s") == [None, None]
+
+
+def test_a_lower_bound_and_a_value_that_is_not_comparable_are_never_best():
+    bounded = create_assessment(yearly=replace(create_risk(1e-12), left_out="racks"))
+    table = create_table({"a": bounded, "b": create_assessment(1.5), "c": create_assessment(1.8)})
+    assert list_marks(table, "design.yearly_loss_ratio") == [None] * 3
+    table.columns[0].cells["design.usable_bytes"] = Cell(value=9e14, qualifier="for a disk only", is_comparable=False)
+    table.columns[1].cells["design.switch_ratio"] = Cell(value=1.0, is_upper_bound=True)
+    assert list_marks(table, "design.usable_bytes") == [None, Mark.BEST, None]
+    assert read_cells(table, "design.switch_ratio")[2] == "up to 100 %"
+    assert "for a disk only" in format_cell(describe_assessment(table), "")
 
 
 def test_lost_data_comes_first_even_if_its_level_was_not_simulated():
@@ -65,8 +138,8 @@ def test_lost_data_comes_first_even_if_its_level_was_not_simulated():
         "With full, after the loss of one rack, the repair stops because disks are full.",
         "Choose full.",
     ]
-    assert read_cells(table, "design.tolerated_zones_count") == ["survives racks/zones", "3/1", "4/0"]
-    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["no room", "840"]
+    assert read_cells(table, "design.tolerated_zones_count")[1:] == ["* 1", "0"]
+    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["✗ no room", "14 h"]
 
 
 @pytest.mark.parametrize(("is_unmapped", "reason"), [(True, "CRUSH finds no disk"), (False, "no other place")])
@@ -82,7 +155,7 @@ def test_the_screen_names_too_much_data_and_a_limiting_quorum():
     quorums = (QuorumSurvival(role="pangu.master", server_count=3, tolerated=1),)
     small = replace(small, survival=tuple(replace(level, quorums=quorums) for level in small.survival))
     screen = " ".join(format_screen(describe_assessment(create_table({"a": create_assessment(), "b": small}))).split())
-    assert screen.count("exceed") == screen.count("today's 200 TB exceed the usable 95 TB") == 1
+    assert screen.count("exceed") == screen.count("200 TB exceed this capacity of 95 TB") == 1
     assert "quorum of 3 Pangu masters survives the loss of 1 machine or 1 rack" in screen
 
 
@@ -107,13 +180,8 @@ def test_the_screen_states_the_sampling_error_and_the_prices():
     sampled = create_assessment(yearly=replace(risk, chance=replace(risk.chance, low=0.7e-6, high=1.4e-6)))
     screen = read_screen(create_assessment(), sampled)
     assert screen.count("Sampling error") == screen.count("Sampling error: up to 40 %.") == 1
-    assert "cluster.costs" in screen
-
-
-def test_mean_and_worst_times_have_one_unit():
-    incidents = {"disk": (create_loss("disk", 0.02),), "rack": (create_loss("rack", 14),)}
-    table = create_table({"a": create_assessment(incidents=incidents)})
-    assert read_cells(table, "design.rack_at_risk_s")[1] == read_cells(table, "design.worst_at_risk_s")[1] == "840"
+    assert all(phrase in screen for phrase in ("cluster.costs", SETUP.prices, SETUP.throttle))
+    assert screen.index(SETUP.hardware) < screen.index(SETUP.data) < screen.index("Fault tolerance")
 
 
 def test_nothing_is_recommended_without_requirements():
@@ -121,14 +189,26 @@ def test_nothing_is_recommended_without_requirements():
     assert list_summary_sentences(table) == []
 
 
-@pytest.mark.parametrize("chances", [(1e-30, 0.5), (1e-18, 2e-15), (3.4e-11, 1e-10), (3e-9, 1e-7), (0.002, 1.0)])
-def test_a_small_chance_is_never_zero(chances: tuple[float, float]):
-    table = create_table({str(chance): create_assessment(yearly=create_risk(chance)) for chance in chances})
-    label, *cells = read_cells(table, "design.yearly_loss_ratio")
-    factor = {"chance in %": 1e-2, "chance per million": 1e-6, "chance per billion": 1e-9, "chance": 1.0}[
-        label.rpartition(", ")[2]
-    ]
-    assert [float(cell.replace(",", "")) * factor for cell in cells] == pytest.approx(chances, rel=1e-9, abs=0)
+@pytest.mark.parametrize(
+    ("probability", "text"),
+    [
+        (0, "0"),
+        (1, "1 in 1"),
+        (0.4, "1 in 2.5"),
+        (1.3e-3, "1 in 770"),
+        (1.001e-6, "1 in 1 million"),
+        (1.8e-8, "1 in 56 million"),
+        (4e-13, "1 in 2.5 trillion"),
+        (4e-19, "1 in 2.5e18"),
+    ],
+)
+def test_every_probability_is_one_in_n(probability: float, text: str):
+    risk = create_risk(probability)
+    table = create_table({"a": create_assessment(yearly=risk, outage=risk)})
+    assert read_cells(table, "design.yearly_loss_ratio")[1] == read_cells(table, "design.outage_loss_ratio")[1] == text
+    figures = {"design.yearly_loss_ratio": {"value": probability, "method": "biasing"}}
+    metric = {"name": "design.yearly_loss_ratio", "unit": "ratio"}
+    assert format_cells(metric, [{"figures": figures, "left_out": ""}], has_intervals=False) == [text]
 
 
 @pytest.mark.slow
@@ -141,35 +221,42 @@ def test_intervals_bounds_and_missing_values_are_explained():
     }
     table = create_table(designs)
     # The mean of 14, 28 and 42 h, with a margin of t(2) = 4.30 standard errors of 8.08 h.
-    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["28 (0 to 63)", "> 9", "-"]
+    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["28 h", "> 9 h", "-"]
+    assert "(0 h to 62.8 h)" in format_cell(describe_assessment(table), "")
     screen = " ".join(format_screen(describe_assessment(table)).split())
-    for phrase in ("3 layouts", "lower bound", "hdfs: the policy has no table", "wide is rejected: it needs 14 racks"):
+    for phrase in (
+        "3 layouts",
+        "lower bound",
+        "with hdfs: the policy has no table",
+        "wide is rejected: it needs 14 racks",
+    ):
         assert phrase in screen
 
 
 def test_a_named_loss_has_its_own_rows():
     table = create_table({"crush": Assessment(incidents={"machine=ada": (create_loss("machine", 3),)})})
-    assert [row.cells[0] for row in list_rows(table)] == [
-        "machine ada: time at risk, min",
-        "  time on the last copy, min",
-        "  fullest disk afterwards, %",
-    ]
+    labels = [str(row.cells[0]) for row in tabulate_designs(table).value_rows]
+    assert len(labels) == 3
+    assert all("machine ada" in label for label in labels)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("count", [1, 4, 8])
-def test_the_screen_is_whole_and_keeps_each_row_on_one_line(count: int):
+def test_the_screen_is_whole_and_keeps_each_value_together(count: int):
     tolerated = {"disk": 2, "machine": 2, "rack": 2, "zone": 1}
     names = list(POLICY_STYLES)[:count]
     table = create_table({name: create_assessment(1 + index, tolerated) for index, name in enumerate(names)})
     lines = format_screen(describe_assessment(table)).splitlines()
     assert max(map(len, lines)) <= 100
-    for row in list_rows(table):
-        parts = [line.removeprefix(row.cells[0]).split() for line in lines if line.startswith(f"{row.cells[0]}  ")]
-        assert Counter(row.cells[1:]) <= Counter(cell for part in parts for cell in part)
+    words = Counter(word for line in lines for word in line.split())
+    rows = tabulate_designs(table).value_rows
+    assert Counter(word for row in rows for cell in row.cells for word in str(cell).split()) <= words
+    # Four designs stand side by side, and a number is never parted from its "million".
+    assert sum(line == "Durability" for line in lines) == (1 if count <= 4 else 2)
+    assert sum("77 million" in line for line in lines) == 1
     assert sum("r1/m0/d0 reaches 85 % when rack r0 is rebuilt" in line for line in lines) == count
     screen = " ".join(" ".join(lines).split())
-    assert all(phrase in screen for phrase in ("Defaults", "2 % of disks", "chance of 1 %", "per outage"))
+    assert all(phrase in screen for phrase in ("Defaults", "2 % of disks", "1 in 100", "per power outage"))
     assert "--all" not in screen
 
 
@@ -195,12 +282,11 @@ def test_the_page_has_the_table_the_definitions_and_both_figures():
     recovery, outages = gallery.drawings
     assert {drawing.get_figwidth() for drawing in gallery.drawings} == {3.3}
     assert set(recovery.data().panel) == {"disk", "rack"}
-    at_one_a_year = outages.data().query("panel == 'as placed' and x == 1").set_index("series").y.to_dict()
+    at_one_a_year = outages.data().query("x == 1").set_index("series").y.to_dict()
     assert at_one_a_year == pytest.approx({"crush": 1.3e-3 + 1.3e-8, "copyset": 1.3e-3 / 64 + 5.2e-8}, rel=1e-6)
-    # With one outage in a million years, the order is the reverse.
-    without = outages.data().query("panel == 'as placed' and x == x.min()").set_index("series").y.to_dict()
-    assert without == pytest.approx({"crush": 1.3e-8 + 1.3e-9, "copyset": 5.2e-8 + 1.3e-9 / 64}, rel=1e-3)
-    assert "unknown or 0: cell" in outages.caption
+    assert (outages.data().x.min(), outages.data().x.max()) == pytest.approx((0.001, 10))
+    assert all(len(drawing.caption.split()) < 25 for drawing in gallery.drawings)
+    assert "or 0: cell" in outages.caption
     for drawing in gallery.drawings:
         for line in drawing.axes[0].lines[:2]:
             assert line.get_color() == POLICY_STYLES[line.get_label()].colour

@@ -12,6 +12,7 @@ from feitian_sim.experiments.assessment.model import (
     RepairOutcome,
     Risk,
     Room,
+    Setup,
     Survival,
     UnitLoss,
 )
@@ -25,6 +26,13 @@ ASSUMPTIONS = Assumptions(
     faults=("2 % of disks fail in a year", "1 % of machines are lost in a year"),
     has_stated_faults=False,
     outage_loss_ratio=0.01,
+)
+SETUP = Setup(
+    hardware="9 racks x 3 machines",
+    data="200 TB, 3 replicas",
+    placement="pangu",
+    prices="$6,000 per machine",
+    throttle="4 concurrent repairs per server",
 )
 
 
@@ -99,6 +107,7 @@ def create_table(designs: Mapping[str, Assessment | Sequence[Assessment]], **fie
             axes={"pangu.placement": name},
             assessments=assessments,
             rejection_reason="" if assessments else "it needs 14 racks",
+            setup=replace(SETUP, placement=name) if assessments else None,
             cells=list_cells(assessments, ASSUMPTIONS, switch if len(designs) > 1 else None),
         )
         columns.append(column)

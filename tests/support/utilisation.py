@@ -24,8 +24,8 @@ def find_activity(result: RunResult, name: str) -> Activity:
 
 
 def find_most_utilised(result: RunResult, name: str) -> Usage | None:
-    """Return the row of an activity with the highest utilisation, the first of equal ones; None if it has no row."""
-    return max(find_activity(result, name).usages, key=lambda usage: round(usage.max_ratio, 2), default=None)
+    """Return the most utilised resource or limit of an activity; None if it has none."""
+    return find_activity(result, name).most_utilised
 
 
 def list_shown_keys(result: RunResult, name: str) -> list[str]:

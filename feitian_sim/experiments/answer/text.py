@@ -8,6 +8,7 @@ from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.measures.incident import Effect, Timeline
 from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -63,9 +64,18 @@ def describe_storage(scenario: Scenario) -> tuple[str, ...]:
         return ()
     cluster = scenario.cluster
     disks = f"{counted(cluster.disk_count, 'disk')} ({format_quantity(cluster.capacity_bytes, 'B')} in total)"
-    redundancy = counted(pangu.replicas, "replica") if pangu.code is None else f"erasure code {pangu.scheme.name}"
+    return disks, describe_redundancy(pangu), f"placement policy {name_placement(pangu)}"
+
+
+def describe_redundancy(pangu: PanguConfig) -> str:
+    """Return ``3 replicas`` or ``erasure code rs-4-2``."""
+    return counted(pangu.replicas, "replica") if pangu.code is None else f"erasure code {pangu.scheme.name}"
+
+
+def name_placement(pangu: PanguConfig) -> str:
+    """Return the name of the placement policy; for a user's class, without the folder of its file."""
     policy = pangu.placement if isinstance(pangu.placement, str) else pangu.placement.get("kind", "pangu")
-    return disks, redundancy, f"placement policy {PurePath(policy).name}"
+    return PurePath(policy).name
 
 
 def label_phases(timeline: Timeline) -> list[str]:

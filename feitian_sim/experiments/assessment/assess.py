@@ -48,6 +48,10 @@ def assess(
         from feitian_sim.experiments.assessment.clients import measure_clients
 
         assessment = replace(assessment, clients=measure_clients(design, assumptions, incidents, metrics))
+    if Section.UTILISATION in sections:
+        from feitian_sim.experiments.assessment.utilisation import measure_worst_utilisation
+
+        assessment = replace(assessment, utilisation=measure_worst_utilisation(design, assumptions))
     if Section.GROWTH in sections:
         from feitian_sim.experiments.assessment.growth import measure_growth
 

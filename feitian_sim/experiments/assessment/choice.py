@@ -4,17 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 
 from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose
 from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
-from feitian_sim.experiments.assessment.rows import SWITCH, define_row, exclude_uncounted_racks, list_cells
-from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
+from feitian_sim.experiments.assessment.rows import (
+    SWITCH,
+    define_row,
+    exclude_uncounted_racks,
+    format_label,
+    get_display_unit,
+    list_cells,
+)
+from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.experiments.results.statistics import interval
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
-from feitian_sim.kernel.number_format import CHANCE, format_quantity, format_row
+from feitian_sim.kernel.number_format import PROBABILITY, format_quantity, format_row
 from feitian_sim.scenario.design_rows import PREFIX, find_row
 from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.metrics import MetricTable
@@ -43,8 +49,9 @@ def choose_design(
     columns = []
     for column in table.columns:
         layouts = _list_layouts(table, column)
-        misses = (_describe_miss(line, layouts) for line in requirements)
-        columns.append(replace(column, missed=tuple(filter(None, misses))))
+        misses = [(line.metric, miss) for line in requirements if (miss := _describe_miss(line, layouts))]
+        missed_rows = tuple(dict.fromkeys(name for name, _ in misses))
+        columns.append(replace(column, missed=tuple(miss for _, miss in misses), missed_rows=missed_rows))
     by_name = {column.name: column for column in columns if column.assessments}
     candidates = [
         Candidate(name=name, misses=column.missed, value=_get_value(column.cells.get(objective or "", _ABSENT)))
@@ -53,9 +60,14 @@ def choose_design(
     goal = None
     if objective is not None:
         row = define_row(objective, metrics)
-        goal = Objective(label=row.label, unit=_get_unit(row), better=get_direction(objective, metrics))
-    is_tie = partial(_is_tie, table, by_name, objective or "")
-    choice = choose(candidates, has_expectations=bool(requirements), objective=goal, is_tie=is_tie)
+        goal = Objective(
+            label=format_label(table, row), unit=get_display_unit(row), better=get_direction(objective, metrics)
+        )
+
+    def are_tied(best: str, other: str) -> bool:
+        return is_tie(table, objective or "", by_name[best], by_name[other])
+
+    choice = choose(candidates, has_expectations=bool(requirements), objective=goal, is_tie=are_tied)
     if goal is not None and choice.chosen:
         first, *others = choice.sentences
         choice = replace(choice, sentences=(first, *_qualify_choice(table, choice, candidates, goal), *others))
@@ -74,16 +86,12 @@ def meets(table: DesignTable, column: Column, line: Expectation) -> bool:
     return not _describe_miss(line, _list_layouts(table, column))
 
 
-def _get_unit(row: RowDefinition) -> str:
-    return CHANCE if row.name.startswith(PREFIX) and row.name.endswith("_loss_ratio") else row.unit
-
-
 def _qualify_choice(
     table: DesignTable, choice: Choice, candidates: Sequence[Candidate], goal: Objective
 ) -> Iterator[str]:
     """Yield whether today's design ties, and the runner-up if the difference from it is that of a single layout."""
     if len(choice.chosen) > 1 and table.columns[0].name in choice.chosen:
-        yield f"The tie includes today's design, {table.columns[0].name}."
+        yield f"The tie includes the current design, {table.columns[0].name}."
     values = {each.name: each.value for each in candidates if each.value is not None and not each.misses}
     others = [name for name in values if name not in choice.chosen]
     if others and all(len(column.assessments) < 2 for column in table.columns):
@@ -95,7 +103,7 @@ def _qualify_choice(
 def _describe_row(table: DesignTable, name: str, metrics: MetricTable) -> str:
     row = define_row(name, metrics)
     values = {column.name: _get_value(column.cells.get(name, _ABSENT)) for column in table.columns}
-    return describe_values(row.label, _get_unit(row), values)
+    return describe_values(format_label(table, row), get_display_unit(row), values)
 
 
 def _list_layouts(table: DesignTable, column: Column) -> list[dict[str, Cell]]:
@@ -122,22 +130,24 @@ def _describe_miss(line: Expectation, layouts: Sequence[Mapping[str, Cell]]) -> 
     missed = [cell for cell in cells if not _holds(line, cell)]
     if not missed:
         return ""
+    unit = find_row(line.metric).display_unit if line.metric.startswith(PREFIX) else line.unit
+    limit = f" ({format_quantity(line.limit, unit)})" if unit == PROBABILITY else ""
     values = [value for cell in missed if (value := _get_value(cell)) is not None]
     if len(values) == len(missed):
         worst = max(values, key=lambda value: abs(value - line.limit))
         bound = "up to " if any(cell.is_upper_bound for cell in missed) else ""
-        found = f"it has {bound}{format_quantity(worst, line.unit)}"
+        found = f"it has {bound}{format_quantity(worst, unit)}"
     elif marked := next((cell for cell in missed if not cell.is_comparable and cell.value is not None), None):
-        found = f"it has {format_quantity(marked.value, line.unit)} ({marked.qualifier})"
+        found = f"it has {format_quantity(marked.value, unit)} ({marked.qualifier})"
     else:
         found = next((CONSEQUENCES[cell.outcome] for cell in missed if cell.outcome in CONSEQUENCES), "it has no value")
     scope = f", and fails in {len(missed)} of {len(cells)} layouts" if len(cells) > 1 else ""
-    return f"{line.text.strip()}: {found}{scope}"
+    return f"{line.text.strip()}{limit}: {found}{scope}"
 
 
-def _is_tie(table: DesignTable, columns: Mapping[str, Column], row: str, best: str, other: str) -> bool:
+def is_tie(table: DesignTable, row: str, best: Column, other: Column) -> bool:
     """Return whether chance explains a difference: over the paired layouts, or within the error of the estimates."""
-    pair = (columns[best], columns[other])
+    pair = (best, other)
     ours, theirs = ([layout[row].value or 0.0 for layout in _list_layouts(table, column)] for column in pair)
     bounds = interval([our - their for our, their in zip(ours, theirs, strict=True)])
     if bounds and bounds[0] <= 0 <= bounds[1]:

@@ -27,6 +27,7 @@ class Section(StrEnum):
     YEARLY = "yearly"
     OUTAGE = "outage"
     CLIENTS = "clients"
+    UTILISATION = "utilisation"
     GROWTH = "growth"
     LAYOUT = "layout"
 
@@ -181,6 +182,27 @@ class Clients:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Utilisation:
+    """The most utilised resource or limit during the longest repair of the reserved level."""
+
+    #: Its label in the report of a run.
+    resource: str
+    ratio: float
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Setup:
+    """What the scenario states about a design, in phrases for the reader."""
+
+    hardware: str
+    data: str
+    #: The policy with its main setting.
+    placement: str
+    prices: str
+    throttle: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Growth:
     """The rebalancing after a rack is added."""
 
@@ -213,6 +235,7 @@ class Assessment:
     #: For one power outage, on the layout as placed.
     outage: Risk | Missing = NOT_REQUESTED
     clients: Clients | Missing = NOT_REQUESTED
+    utilisation: Utilisation | Missing = NOT_REQUESTED
     growth: Growth | Missing = NOT_REQUESTED
     #: Balance, copysets and movement, which ``feitian assess --all`` shows.
     layout: Survey | Missing = NOT_REQUESTED

@@ -31,17 +31,21 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
         for name, loss in losses.items()
         if loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) and loss.rebuilt_bytes
     }
-    clients = _count_closed_clients(design)
-    if not clients or not repaired:
+    if not _count_closed_clients(design) or not repaired:
         return tuple(losses.values())
     name = max(repaired, key=lambda name: repaired[name].at_risk_s)
     longest = repaired[name]
-    at_risk_s, has_ended = _time_beside_requests(design, longest, name, clients)
+    at_risk_s, has_ended = _time_beside_requests(design, longest, name)
     waiting_s = _find_waiting_s(longest)
     ratio = max(0.0, at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
     for name, loss in repaired.items():
         losses[name] = replace(_stretch(loss, ratio), outcome=loss.outcome if has_ended else RepairOutcome.UNFINISHED)
     return tuple(losses.values())
+
+
+def count_timing_requests(design: Design) -> int:
+    """Return the requests to simulate beside a repair whose latencies are not needed."""
+    return min(design.config.request_budget, max(_MIN_REQUESTS, _REQUESTS_PER_CLIENT * _count_closed_clients(design)))
 
 
 def _count_closed_clients(design: Design) -> int:
@@ -50,7 +54,7 @@ def _count_closed_clients(design: Design) -> int:
     return sum(load.client_count(scenario.cluster.server_count) or 1 for load in loads if load.arrival is None)
 
 
-def _time_beside_requests(design: Design, loss: UnitLoss, name: str, clients: int) -> tuple[float, bool]:
+def _time_beside_requests(design: Design, loss: UnitLoss, name: str) -> tuple[float, bool]:
     """Return the seconds at risk after the loss of the unit of this full name, and whether its repair has ended."""
     design.notify(f"timing the repair of {loss.level.replace('_', ' ')} {loss.unit} beside requests")
     steady = reload(design.loaded, format_replacement("load", list_steady_loads(design.loaded)), lint=False)
@@ -61,7 +65,7 @@ def _time_beside_requests(design: Design, loss: UnitLoss, name: str, clients: in
             design.losses.create_fault(loss.level, name),
             design.losses.balanced_table,
             simulated_loads(steady.scenario),
-            request_budget=min(design.config.request_budget, max(_MIN_REQUESTS, _REQUESTS_PER_CLIENT * clients)),
+            request_budget=count_timing_requests(design),
             window_ns=round(window_s * SECOND),
         )
         if at_risk_s is not None:

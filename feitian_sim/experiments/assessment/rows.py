@@ -18,6 +18,7 @@ from feitian_sim.experiments.assessment.model import (
     Risk,
     Room,
     Section,
+    Setup,
     UnitLoss,
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
@@ -31,6 +32,7 @@ SWITCH = "design.switch_ratio"
 ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
 YEARLY_ROWS = ("design.yearly_loss_ratio", "design.yearly_loss_bytes")
+UTILISATION = "design.worst_utilisation_ratio"
 GROWTH_ROWS = ("design.growth_moved_bytes", "design.growth_balancing_s", "design.growth_imbalance_ratio")
 #: The outcomes after which the times of a repair have a meaning.
 _TIMED_OUTCOMES = (None, RepairOutcome.MISPLACED, RepairOutcome.UNFINISHED)
@@ -81,11 +83,12 @@ def tabulate_design(
     *,
     scenario: str,
     name: str,
+    setup: Setup | None = None,
     switch: Migration | Missing | None = None,
 ) -> DesignTable:
     """Return the table of one design with one layout, whose column is called ``name``."""
     cells = list_cells([assessment], assumptions, switch)
-    column = Column(label=name, name=name, axes={}, assessments=(assessment,), switch=switch, cells=cells)
+    column = Column(label=name, name=name, axes={}, assessments=(assessment,), switch=switch, setup=setup, cells=cells)
     return DesignTable(
         scenario=scenario, question="", assumptions=assumptions, rows=list_rows([cells]), columns=(column,)
     )
@@ -98,6 +101,27 @@ def define_row(name: str, metrics: MetricTable) -> RowDefinition:
         return RowDefinition(name=name, label=row.label, unit=row.unit, definition=row.definition)
     metric, _ = metrics.split(name)
     return RowDefinition(name=name, label=metrics.label(name), unit=metric.unit_of(name), definition=metric.definition)
+
+
+def format_label(table: DesignTable, row: RowDefinition) -> str:
+    """Return the label of a row, with the level of what fails in this table."""
+    if not row.name.startswith(PREFIX):
+        return row.label
+    if find_section(row.name) is Section.CLIENTS:
+        return find_row(row.name).format_label(find_level_of_clients(table))
+    is_named = bool(split_row_name(row.name)[1])
+    return row.label if is_named else find_row(row.name).format_label(table.assumptions.reserved_level)
+
+
+def find_level_of_clients(table: DesignTable) -> str | None:
+    """Return the level of the unit that the runs with clients lose; None if there are no such runs."""
+    runs = (assessment.clients for column in table.columns for assessment in column.assessments)
+    return next((run.level for run in runs if isinstance(run, Clients)), None)
+
+
+def get_display_unit(row: RowDefinition) -> str:
+    """Return the unit in which :mod:`feitian_sim.kernel.number_format` writes the values of a row."""
+    return find_row(row.name).display_unit if row.name.startswith(PREFIX) else row.unit
 
 
 def describe_consequence(outcome: RepairOutcome, losses: Iterable[UnitLoss]) -> str:
@@ -122,6 +146,7 @@ def find_section(name: str) -> Section | None:
         ("yearly_",): Section.YEARLY,
         ("outage_",): Section.OUTAGE,
         ("read_", "write_", "throughput_"): Section.CLIENTS,
+        ("worst_utilisation_",): Section.UTILISATION,
         ("growth_",): Section.GROWTH,
         ("switch_",): None,
     }
@@ -145,6 +170,9 @@ def _combine(name: str, cells: Sequence[Cell]) -> Cell:
         return Cell(value=None, outcome=outcome, reason=reason)
     if name.startswith("design.tolerated_"):
         return Cell(value=min(values))
+    if name == UTILISATION:
+        # The layouts may differ in the resource, and a mean over different resources has no meaning.
+        return max(cells, key=lambda cell: cell.value or 0.0)
     return Cell(
         value=mean(values),
         interval=compute_metric_interval(name, values),
@@ -191,6 +219,10 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
         yield from _list_empty_cells(assessment.incidents, *WORST_ROWS)
     else:
         yield from _list_incident_cells(assessment.incidents, assumptions.reserved_level)
+    if isinstance(utilisation := assessment.utilisation, Missing):
+        yield from _list_empty_cells(utilisation, UTILISATION)
+    else:
+        yield UTILISATION, Cell(value=utilisation.ratio, qualifier=utilisation.resource)
     if not isinstance(assessment.clients, Missing):
         yield from _list_client_cells(assessment.clients)
     if isinstance(growth := assessment.growth, Missing):

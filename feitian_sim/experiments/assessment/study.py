@@ -42,7 +42,7 @@ from feitian_sim.scenario.lint.batched_limits import check_memory
 
 CSV_FILE = "assessment.csv"
 _REMARKS = ("outcome", "reason", "qualifier", "comparable")
-#: What ``--quick`` keeps: all but the probabilities of loss and the clients.
+#: What ``--quick`` keeps: all but the probabilities of loss, the clients and the utilisation.
 _QUICK_SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.GROWTH, Section.LAYOUT)
 #: Today's layout, that of another design, and the copy on which a loss is simulated.
 _TABLES = 3

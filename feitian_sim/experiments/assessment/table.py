@@ -11,7 +11,7 @@ from typing import Any, TypeVar, cast
 import numpy as np
 from pydantic import TypeAdapter
 
-from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, RepairOutcome
+from feitian_sim.experiments.assessment.model import Assessment, Assumptions, Migration, Missing, RepairOutcome, Setup
 from feitian_sim.pangu.survey.survey import Survey
 
 _T = TypeVar("_T")
@@ -64,6 +64,10 @@ class Column:
     cells: dict[str, Cell]
     #: The lines of ``expect:`` that it does not meet, each with its value.
     missed: tuple[str, ...] = ()
+    #: The names of the rows in those lines.
+    missed_rows: tuple[str, ...] = ()
+    #: None if the design is not valid.
+    setup: Setup | None = None
 
     @property
     def survey(self) -> Survey | None:

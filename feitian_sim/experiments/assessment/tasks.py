@@ -17,6 +17,7 @@ from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Migration, Missing, Risk, Section
 from feitian_sim.experiments.assessment.room import choose_reserved_level, has_larger_units, shrink_to_fit
 from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, exclude_uncounted_racks, list_cells, list_rows
+from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.progress import Step
@@ -151,7 +152,7 @@ def _widen_assumptions(
 ) -> Steps[Assumptions]:
     """Return the assumptions of one design, with the lowest fill limit and the largest level among it and ``others``."""
     fill_limit = min(variant.scenario.fill_limit for variant in study.variants.values())
-    if {Section.INCIDENTS, Section.ROOM, Section.CLIENTS}.isdisjoint(sections):
+    if {Section.INCIDENTS, Section.ROOM, Section.CLIENTS, Section.UTILISATION}.isdisjoint(sections):
         return replace(assumptions, fill_limit=fill_limit, reserved_level=None)
     levels = [assumptions.reserved_level]
     tasks = [
@@ -292,5 +293,6 @@ def _create_column(
         assessments=assessments,
         rejection_reason=rejection_reason,
         switch=switch,
+        setup=describe_setup(study.variants[point]) if point in study.variants else None,
         cells=list_cells(assessments, assumptions, switch),
     )

@@ -19,6 +19,7 @@ from feitian_sim.experiments.assessment.model import (
     UnitLoss,
 )
 from feitian_sim.experiments.assessment.rows import describe_consequence, tabulate_design
+from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_quantity
@@ -42,7 +43,7 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
         assessment = assess(design, assumptions, SECTIONS)
     name = loaded.scenario.name
     lines = [*describe_today(assessment, assumptions), *describe_safer_spread(loaded, assessment)]
-    return lines, tabulate_design(assessment, assumptions, scenario=name, name=name)
+    return lines, tabulate_design(assessment, assumptions, scenario=name, name=name, setup=describe_setup(loaded))
 
 
 def describe_today(assessment: Assessment, assumptions: Assumptions) -> list[str]:

@@ -29,6 +29,8 @@ class Usage:
     #: The scenario keys that set it, without the indexes of lists.
     keys: tuple[str, ...] = ()
     metrics: tuple[str, ...] = ()
+    #: False for a cost in the time of each copy, and for slots that are taken only because the hardware is full.
+    is_limit: bool = True
 
     @property
     def max_ratio(self) -> float:
@@ -66,6 +68,12 @@ class Activity:
     #: In a fixed order.
     usages: tuple[Usage, ...] = ()
     remarks: tuple[Remark, ...] = ()
+
+    @property
+    def most_utilised(self) -> Usage | None:
+        """The resource or limit with the highest utilisation, the first of equal ones; None if there is none."""
+        limits = [usage for usage in self.usages if usage.is_limit]
+        return max(limits, key=lambda usage: round(usage.max_ratio, 2), default=None)
 
 
 def select_used(usages: Iterable[Usage]) -> tuple[Usage, ...]:

@@ -11,8 +11,7 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.model import Priority, Report, Row, Table, Text
-from feitian_sim.report.sections.design_rows import list_rows
-from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
+from feitian_sim.report.sections.design_table import describe_dangers, describe_designs, tabulate_designs
 from feitian_sim.report.sections.layout_table import tabulate_layouts
 
 if TYPE_CHECKING:
@@ -64,10 +63,10 @@ def _draw_figures(table: DesignTable, width_in: float | None) -> Gallery:
 
 def _tabulate_definitions(table: DesignTable) -> Table:
     definitions = {row.name: row for row in table.rows}
-    shown = [definitions[name] for row in list_rows(table) for name in row.metrics]
+    shown = [(row.cells[0], definitions[name]) for row in tabulate_designs(table).value_rows for name in row.metrics]
     return Table(
         title="What the rows mean, and their names for expect: and --objective",
         columns=("row", "definition"),
-        rows=[Row((f"{row.label}: {row.name}", row.definition.replace("`", ""))) for row in shown],
+        rows=[Row((f"{label}: {row.name}", row.definition.replace("`", ""))) for label, row in shown],
         priority=Priority.DETAIL,
     )

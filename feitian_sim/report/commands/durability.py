@@ -12,12 +12,13 @@ from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.durability.study import COST, Durability
 from feitian_sim.experiments.losses.figures import describe_methods, format_method
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.kernel.number_format import choose_scale, counted, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import DOLLARS, PROBABILITY, choose_scale, counted, format_quantity, format_seconds
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.model import Heading, Listing, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
 from feitian_sim.report.sections.intervals import format_interval
+from feitian_sim.scenario.design_rows import PREFIX, find_row
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery
@@ -213,12 +214,17 @@ def format_cells(metric: Part, results: Sequence[Part], *, has_intervals: bool =
     name = metric["name"]
     cells = [result["figures"].get(name) for result in results]
     factor, unit = choose_scale([cell["value"] for cell in cells if cell], metric["unit"])
-    if unit == "ratio":
+    display_unit = find_row(name).display_unit if name.startswith(PREFIX) else unit
+    if display_unit in (PROBABILITY, DOLLARS):
+        unit = ""
+    elif unit == "ratio":
         factor = 0.01
         unit = "%"
     suffix = f" {unit}" if unit else ""
 
     def format_value(value: float) -> str:
+        if display_unit in (PROBABILITY, DOLLARS):
+            return format_quantity(value, display_unit)
         return f"{value:.2f}" if name == _NINES else _round(value / factor)
 
     def format_cell(result: Part, cell: Part | None) -> str:

@@ -14,7 +14,7 @@ from rich.text import Text as RichText
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.report.build import attach_diagnostics
-from feitian_sim.report.model import Heading, Listing, Mark, Priority, Report, Section, Table, Text
+from feitian_sim.report.model import Heading, Listing, Mark, Priority, Report, Row, Section, Table, Text
 
 WIDTH = 100
 #: The width of the column of labels, such as ``Warning``.
@@ -25,8 +25,9 @@ _GAP = 3
 _NARROW_GAP = 2
 #: A column of text is wrapped to no less than this. Then the table is split.
 _MIN_TEXT_WIDTH = 20
-#: Labels that are kept whole are still wrapped beyond this.
-_MAX_LABEL_WIDTH = 52
+#: The only place at which a number is wrapped: after the start of a probability, such as ``1 in 56 million``.
+_SPACE_IN_PROBABILITY = re.compile(r"(?<=\b1 in) ")
+_PROBABILITY = re.compile(r"(> )?1 in \d")
 #: A line does not break between a number and a short word, such as its unit.
 _SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|[^\W\d]{1,3}\b)")
 _NO_BREAK_SPACE = "\N{NO-BREAK SPACE}"
@@ -160,9 +161,14 @@ def _measure_column(table: Table, column: int) -> tuple[int, int]:
     cell_width = max(map(cell_len, cells), default=0) + indent
     word_width = max((cell_len(word) for text in (header, *cells) for word in text.split()), default=0) + indent
     if column == 0 and table.has_whole_labels:
-        min_width = max(word_width, min(cell_width, _MAX_LABEL_WIDTH))
+        min_width = max(word_width, min(cell_width, table.max_label_width))
+    elif column in table.numeric:
+        notes = [row.list_cells()[column].note.translate(ESCAPES) for row in table.value_rows]
+        parts = [part for text in cells for part in _SPACE_IN_PROBABILITY.split(text)]
+        parts += [word for note in notes for word in _SPACE_BEFORE_UNIT.sub("_", note).split()]
+        min_width = max(word_width, max(map(cell_len, parts), default=0) + indent)
     else:
-        min_width = max(word_width, cell_width if column in table.numeric else min(cell_width, _MIN_TEXT_WIDTH))
+        min_width = max(word_width, min(cell_width, _MIN_TEXT_WIDTH))
     return min_width, max(cell_len(header), cell_width, min_width)
 
 
@@ -207,9 +213,26 @@ def _format_columns(table: Table, columns: Sequence[int], width: int) -> list[Ri
             lines += _wrap(row.text, width, style="bold")
             indent = _INDENT
         else:
-            cells = [RichText.styled(str(cell).translate(ESCAPES), _STYLES[cell.mark]) for cell in row.list_cells()]
-            lines += _format_row(table, cells, widths, gap=gap, indent=indent, is_header=False)
+            lines += _format_row(table, _style_cells(row, widths), widths, gap=gap, indent=indent, is_header=False)
     return lines
+
+
+def _style_cells(row: Row, widths: Mapping[int, int]) -> list[RichText]:
+    """Return the cells in the colours of their marks, with notes on further lines. ``widths`` selects the columns.
+
+    If one probability of the row does not fit, all are wrapped alike.
+    """
+    cells = row.list_cells()
+    texts = [str(cell).translate(ESCAPES) for cell in cells]
+    probabilities = [column for column in widths if _PROBABILITY.match(cells[column].text)]
+    if any(cell_len(texts[column]) > widths[column] for column in probabilities):
+        for column in probabilities:
+            texts[column] = _SPACE_IN_PROBABILITY.sub("\n", texts[column], count=1)
+    styled = [RichText.styled(text, _STYLES[cell.mark]) for text, cell in zip(texts, cells, strict=True)]
+    for column, width in widths.items():
+        if cells[column].note:
+            styled[column] = RichText("\n").join([styled[column], *_wrap(cells[column].note, width, style="dim")])
+    return styled
 
 
 def _format_row(

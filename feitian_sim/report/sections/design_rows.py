@@ -1,45 +1,48 @@
-"""Lays out and formats the rows of a table of designs. Only the rows that the table has are shown."""
+"""Groups and formats the rows of a table of designs. Only the rows that the table has are shown."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Sequence
 
-from feitian_sim.experiments.assessment.model import Clients, RepairOutcome
-from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH
+from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Section
+from feitian_sim.experiments.assessment.rows import (
+    SWITCH,
+    UTILISATION,
+    find_level_of_clients,
+    find_section,
+    format_label,
+    get_display_unit,
+)
 from feitian_sim.experiments.assessment.table import Cell, DesignTable, RowDefinition
-from feitian_sim.kernel.number_format import CHANCE, choose_scale, format_number
-from feitian_sim.report.figures.drawing.units import PERCENT, Scale, run_time
-from feitian_sim.report.model import Row
+from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.phrases import capitalize
+from feitian_sim.kernel.number_format import choose_scale, format_in_scale, format_quantity, format_row
+from feitian_sim.report import model
+from feitian_sim.report.model import Heading, Mark, Row
+from feitian_sim.report.sections.design_marks import CAPACITY_ROWS, FILL_ROWS, mark_row
+from feitian_sim.scenario.design_rows import ANY_UNIT, PREFIX, split_row_name
 
 #: With these, the repair never ends, so a cell shows the outcome in place of a number.
 ENDLESS_OUTCOMES = (RepairOutcome.LOST, RepairOutcome.NO_ROOM, RepairOutcome.NO_PLACE, RepairOutcome.UNDETECTED)
 REJECTED = "rejected"
 NO_VALUE = "-"
-#: Follows a value whose repair ends with the placement rule broken.
-MISPLACED_MARK = "!"
+#: The groups in their order, each with the sections whose rows it has. None is for the data to move.
+GROUPS: dict[str, tuple[Section | None, ...]] = {
+    "Fault tolerance": (Section.SURVIVAL,),
+    "Capacity and cost": (Section.ROOM,),
+    "Durability": (Section.YEARLY, Section.OUTAGE),
+    "Recovery": (Section.INCIDENTS, Section.UTILISATION),
+    "Clients": (Section.CLIENTS,),
+    "Migration": (None, Section.GROWTH),
+}
 
-_INDENT = "  "
-#: The chance and the size of a loss are estimated to about 10 %, so a third digit would be noise.
-_RISK_DIGITS = 2
 _NO_CELL = Cell(value=None)
-
-
-class _Line(NamedTuple):
-    """A row in the layout. One with a ``short_label`` is indented, if it follows a row of its group."""
-
-    name: str
-    label: str
-    short_label: str = ""
-    is_chance: bool = False
-    #: Whether it has the unit of the first row of its group that measures the same kind of quantity.
-    shares_unit: bool = False
 
 
 def name_level(level: str | None) -> str:
     """Return a level as words, such as ``power domain``."""
-    return (level or "unit").replace("_", " ")
+    return (level or ANY_UNIT).replace("_", " ")
 
 
 def name_incident(incident: str) -> str:
@@ -53,164 +56,83 @@ def get_cells(table: DesignTable, name: str) -> list[Cell]:
     return [column.cells.get(name, _NO_CELL) for column in table.columns]
 
 
-def list_rows(table: DesignTable) -> list[Row]:
-    """Return the formatted rows, with a cell for each design. Rows outside the layout come last."""
-    remaining = {definition.name: definition for definition in table.rows}
-    rows = list(_list_survival_rows(table))
-    for name in (name for row in rows for name in row.metrics):
-        del remaining[name]
-    for group in _list_groups(table):
-        lines = [line for line in group if line.name in remaining]
-        rows += _format_group(table, lines, [remaining.pop(line.name) for line in lines])
-    for definition in remaining.values():
-        is_of_run = not definition.name.startswith("design.")
-        prefix = f"run with a {_find_level_of_clients(table)} loss: " if is_of_run else ""
-        rows += _format_group(table, [_Line(definition.name, prefix + definition.label)], [definition])
+def list_rows(table: DesignTable) -> list[Row | Heading]:
+    """Return the formatted rows under their headings, with a cell for each design. The metrics of runs come last."""
+    own = [row for row in table.rows if row.name.startswith(PREFIX)]
+    groups = {title: [row for row in own if find_section(row.name) in sections] for title, sections in GROUPS.items()}
+    groups[f"Run with a {name_level(find_level_of_clients(table))} failure"] = [
+        row for row in table.rows if row not in own
+    ]
+    rows: list[Row | Heading] = []
+    for title, members in groups.items():
+        if members:
+            rows += [Heading(title), *(_format_row(table, row) for row in members)]
     return rows
 
 
-def _list_groups(table: DesignTable) -> Iterator[list[_Line]]:
-    reserved = table.assumptions.reserved_level
-    level = name_level(reserved)
-    usable = f"usable, room to rebuild a {level}" if reserved else "usable, no room to rebuild"
-    yield [
-        _Line("design.capacity_bytes", "capacity"),
-        _Line("design.usd_per_tb_year", "cost per TB and year, USD", "cost per TB and year, USD"),
+def _format_row(table: DesignTable, row: RowDefinition) -> Row:
+    cells = get_cells(table, row.name)
+    texts = _format_values(row, cells)
+    for number, column in enumerate(table.columns):
+        if column.rejection_reason and row == table.rows[0]:
+            texts[number] = REJECTED
+    if row.name == SWITCH and table.columns[0].switch is None:
+        texts[0] = NO_VALUE
+    formatted = [
+        _format_cell(cell, text, _format_interval(cell, cells, get_display_unit(row)), mark)
+        for cell, text, mark in zip(cells, texts, mark_row(table, row.name), strict=True)
     ]
-    yield [_Line("design.usable_bytes", usable)]
-    yield [_Line("design.usd_per_year", "cost per year, USD")]
-    yield [
-        _Line("design.yearly_loss_ratio", "loss in a year", is_chance=True),
-        _Line("design.yearly_loss_bytes", "size of a loss in a year", "size of a loss"),
+    return Row([capitalize(format_label(table, row)) + _describe_limit(table, row.name), *formatted], [row.name])
+
+
+def _describe_limit(table: DesignTable, name: str) -> str:
+    """Return what the values of a row are held against, in parentheses after a space; "" if nothing."""
+    if split_row_name(name)[0] in FILL_ROWS:
+        return f" (limit {format_quantity(table.assumptions.fill_limit, 'ratio')})"
+    rooms = (assessment.room for column in table.columns for assessment in column.assessments)
+    amounts = {format_quantity(room.stored_bytes, "B") for room in rooms if isinstance(room, Room)}
+    return f" ({amounts.pop()} stored)" if name == CAPACITY_ROWS[0] and len(amounts) == 1 else ""
+
+
+def _format_values(row: RowDefinition, cells: Sequence[Cell]) -> list[str]:
+    values = [None if cell.outcome in ENDLESS_OUTCOMES else cell.value for cell in cells]
+    is_size_of_loss = row.name.startswith(PREFIX) and row.name.endswith("_loss_bytes")
+    if is_size_of_loss:
+        # It is estimated to about 10 %, so a third digit would be noise.
+        values = [value and _round(value) for value in values]
+    if row.name == UTILISATION:
+        # In whole percent, as in the report of a run.
+        values = [value and round(value, 2) for value in values]
+    values = [
+        AtLeast(value) if value is not None and cell.is_lower_bound else value
+        for value, cell in zip(values, cells, strict=True)
     ]
-    yield [
-        _Line("design.outage_loss_ratio", "loss in a power outage", is_chance=True),
-        _Line("design.outage_loss_bytes", "size of a loss in a power outage", "size of a loss"),
-    ]
-    yield [
-        _Line(
-            f"design.{lost}_at_risk_s",
-            f"mean time at risk: a {name_level(lost)}",
-            f"a {name_level(lost)}",
-            shares_unit=True,
-        )
-        for lost in LEVELS
-    ]
-    yield _list_loss_lines("design.worst", "", f"worst {level}")
-    for definition in table.rows:
-        if definition.name.startswith("design.named_at_risk_s["):
-            incident = definition.name.partition("[")[2].removesuffix("]")
-            yield _list_loss_lines("design.named", f"[{incident}]", name_incident(incident))
-    loss = f"a {_find_level_of_clients(table)} loss"
-    for quantity, suffix in (("read_p99", "s"), ("write_p99", "s"), ("throughput", "per_s")):
-        label = quantity.replace("_", " ")
-        yield [
-            _Line(f"design.{quantity}_before_{suffix}", f"{label} before {loss}"),
-            _Line(f"design.{quantity}_repair_{suffix}", f"{label} during repair", "during its repair", shares_unit=True),
-        ]
-    yield [_Line(SWITCH, "must move to switch, at least")]
-    yield [
-        _Line("design.growth_moved_bytes", "a rack is added: data moved"),
-        _Line("design.growth_balancing_s", "a rack is added: time to balance", "time to balance"),
-        _Line("design.growth_imbalance_ratio", "a rack is added: imbalance left", "imbalance left"),
-    ]
+    if is_size_of_loss:
+        # The sizes differ a thousandfold between policies.
+        return [format_quantity(value, row.unit) for value in values]
+    return format_row(values, get_display_unit(row))
 
 
-def _list_loss_lines(prefix: str, suffix: str, loss: str) -> list[_Line]:
-    return [
-        _Line(f"{prefix}_at_risk_s{suffix}", f"{loss}: time at risk"),
-        _Line(f"{prefix}_last_copy_s{suffix}", f"{loss}: on the last copy", "time on the last copy", shares_unit=True),
-        _Line(f"{prefix}_fill_ratio{suffix}", f"{loss}: fullest disk", "fullest disk afterwards"),
-    ]
+def _format_cell(cell: Cell, text: str, interval: str, mark: Mark | None) -> model.Cell:
+    """Return one value, with its qualifier, a broken rule and its interval as the note."""
+    if cell.outcome in ENDLESS_OUTCOMES or (cell.value is None and cell.outcome is not None):
+        return model.Cell(str(cell.outcome), mark)
+    notes = [cell.qualifier]
+    if cell.outcome is RepairOutcome.MISPLACED:
+        notes.append(str(cell.outcome))
+    if not cell.is_lower_bound:
+        notes.append(interval)
+    return model.Cell(f"up to {text}" if cell.is_upper_bound else text, mark, "; ".join(filter(None, notes)))
 
 
-def _find_level_of_clients(table: DesignTable) -> str:
-    runs = (assessment.clients for column in table.columns for assessment in column.assessments)
-    return name_level(next((run.level for run in runs if isinstance(run, Clients)), None))
+def _format_interval(cell: Cell, row: Sequence[Cell], unit: str) -> str:
+    """Return the interval over the layouts in the unit of its row, in parentheses; "" if its ends read the same."""
+    if cell.interval is None or not all(map(math.isfinite, cell.interval)):
+        return ""
+    scale = choose_scale([other.value for other in row], unit)
+    low, high = (format_in_scale(end, *scale) for end in cell.interval)
+    return f"({low} to {high})" if low != high else ""
 
 
-def _list_survival_rows(table: DesignTable) -> Iterator[Row]:
-    known = {definition.name for definition in table.rows}
-    heading = ""
-    for prefix, label in (("design.tolerated", "survives {}"), ("design.tolerated_available", "service survives {}")):
-        names = {level: name for level in LEVELS if (name := f"{prefix}_{level}s_count") in known}
-        if not names:
-            continue
-        levels = "/".join(f"{name_level(level)}s" for level in names)
-        by_design = zip(*(get_cells(table, name) for name in names.values()), strict=True)
-        cells = ["/".join(format_number(cell.value) for cell in own) for own in by_design]
-        text = f"{_INDENT}with service continuing" if levels == heading else label.format(levels)
-        heading = levels
-        yield Row([text, *_mark_rejected(table, cells)], list(names.values()))
-
-
-def _mark_rejected(table: DesignTable, cells: Sequence[str]) -> list[str]:
-    return [REJECTED if column.rejection_reason else cell for column, cell in zip(table.columns, cells, strict=True)]
-
-
-def _format_group(table: DesignTable, lines: Sequence[_Line], definitions: Sequence[RowDefinition]) -> Iterator[Row]:
-    units = [CHANCE if line.is_chance else definition.unit for line, definition in zip(lines, definitions, strict=True)]
-    for line, unit in zip(lines, units, strict=True):
-        alike = [other for other, other_unit in zip(lines, units, strict=True) if other_unit == unit]
-        sharing = [other for other in alike if other is alike[0] or other.shares_unit]
-        names = [other.name for other in sharing] if line in sharing else [line.name]
-        if _is_repair_time(line.name):
-            names = [row.name for row in table.rows if _is_repair_time(row.name)]
-        scale = _choose_unit(table, names, unit)
-        is_indented = line is not lines[0] and bool(line.short_label)
-        label = _INDENT + line.short_label if is_indented else line.label
-        unit_name = scale.unit
-        if line.is_chance and not (is_indented and unit_name):
-            # Without the word, it would read as the share of the data that is lost.
-            unit_name = f"{CHANCE} {unit_name.replace('%', 'in %')}".rstrip()
-        digits = _RISK_DIGITS if CHANCE in units else None
-        cells = [_format_cell(cell, scale, digits) for cell in get_cells(table, line.name)]
-        if line.name == SWITCH and table.columns[0].switch is None:
-            cells[0] = "today"
-        yield Row([f"{label}, {unit_name}" if unit_name else label, *cells], [line.name])
-
-
-def _is_repair_time(name: str) -> bool:
-    """Return whether a row is a mean or a worst time after a loss. These are read against each other."""
-    return name.startswith("design.") and name.endswith(("_at_risk_s", "_last_copy_s"))
-
-
-def _choose_unit(table: DesignTable, names: Sequence[str], unit: str) -> Scale:
-    """Return one unit for all numbers that some rows show."""
-    cells = [cell for name in names for cell in get_cells(table, name)]
-    values = [cell.value for cell in cells if cell.value and cell.outcome not in ENDLESS_OUTCOMES]
-    if unit == "ratio":
-        return PERCENT
-    if unit == "s" and values and min(values) >= 1:
-        # A disk and a rack differ a hundredfold: the unit of the shortest time would give thousands of seconds.
-        return run_time(math.sqrt(min(values) * max(values)))
-    factor, name = choose_scale(values, unit)
-    return Scale(factor, "per second" if name == "1/s" else name)
-
-
-def _format_cell(cell: Cell, scale: Scale, digits: int | None) -> str:
-    """Return a value in a unit, with half of its interval, or all of it if that would suggest a negative value.
-
-    A positive value never becomes 0.
-    """
-    if cell.outcome in ENDLESS_OUTCOMES:
-        return str(cell.outcome)
-    if cell.value is None:
-        return NO_VALUE if cell.outcome is None else str(cell.outcome)
-    text = _format_digits(cell.value / scale.factor, digits)
-    if cell.is_lower_bound:
-        text = f"{'>' if cell.value else '≥'} {text}"
-    elif cell.interval is not None:
-        margin = max(abs(end - cell.value) for end in cell.interval)
-        if math.isfinite(margin) and margin > cell.value > 0:
-            text += f" ({' to '.join(_format_digits(end / scale.factor, 2) for end in cell.interval)})"
-        # Equal values leave a margin of rounding errors.
-        elif math.isfinite(margin) and margin > 1e-9 * abs(cell.value):
-            text += f" ±{_format_digits(margin / scale.factor, 2)}"
-    if cell.qualifier:
-        text += f" ({cell.qualifier})"
-    return text + MISPLACED_MARK * (cell.outcome is RepairOutcome.MISPLACED)
-
-
-def _format_digits(value: float, digits: int | None) -> str:
-    return format_number(value if digits is None else float(f"{value:.{digits}g}"))
+def _round(value: float) -> float:
+    return float(f"{value:.2g}")

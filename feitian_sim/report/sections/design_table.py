@@ -2,19 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 
-from feitian_sim.experiments.assessment.model import RACK_LOSS_RATIO, Missing, RepairOutcome, Risk, Room, UnitLoss
-from feitian_sim.experiments.assessment.rows import counts_racks, describe_consequence
+from feitian_sim.experiments.assessment.model import (
+    CONSEQUENCES,
+    RACK_LOSS_RATIO,
+    Missing,
+    RepairOutcome,
+    Risk,
+    Room,
+    Setup,
+    UnitLoss,
+)
+from feitian_sim.experiments.assessment.rows import SWITCH, counts_racks, describe_consequence, format_label
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize, format_list, join_words
-from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row
-from feitian_sim.report.model import Heading, Priority, Row, Section, Table
-from feitian_sim.report.sections.design_rows import MISPLACED_MARK, get_cells, list_rows, name_incident, name_level
+from feitian_sim.kernel.number_format import counted, format_number, format_probability, format_quantity, format_row
+from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Section, Table
+from feitian_sim.report.sections.design_rows import get_cells, list_rows, name_incident, name_level
 
 #: A smaller error is within the rounding of a chance to two digits.
 _VISIBLE_MARGIN_PERCENT = 5
+#: This leaves room for four designs on a screen.
+_MAX_LABEL_WIDTH = 44
+#: The legend names at most so many rows with the reason for their values.
+_MAX_NAMED_ROWS = 2
 
 
 def describe_designs(table: DesignTable) -> list[Section]:
@@ -23,6 +37,7 @@ def describe_designs(table: DesignTable) -> list[Section]:
     The screen shows all of them whole, except for the details.
     """
     return [
+        _tabulate_setup(table),
         tabulate_designs(table),
         _tabulate_limits(table),
         _tabulate_assumptions(table),
@@ -72,35 +87,73 @@ def _find_worst_outcomes(column: Column) -> dict[str, RepairOutcome]:
 def tabulate_designs(table: DesignTable) -> Table:
     """Return the table itself: a column for each design, and a legend of its marks and missing values."""
     rows = list_rows(table)
+    names = [column.name if len(table.columns) > 1 else "" for column in table.columns]
+    if SWITCH in table.columns[0].cells:
+        names[0] += " (current)"
+    cells = [cell for row in rows if isinstance(row, Row) for cell in row.list_cells()[1:]]
     return Table(
-        columns=["", *(column.name if len(table.columns) > 1 else "" for column in table.columns)],
+        columns=["", *names],
         rows=rows,
         numeric=range(1, len(table.columns) + 1),
-        legend=" ".join(_list_legend(table, rows)),
+        legend=" ".join(_list_legend(table, cells)),
         is_summary=True,
         has_whole_labels=True,
+        max_label_width=_MAX_LABEL_WIDTH,
     )
 
 
-def _list_legend(table: DesignTable, rows: Sequence[Row]) -> Iterator[str]:
-    texts = [str(cell) for row in rows for cell in row.cells[1:]]
+def _tabulate_setup(table: DesignTable) -> Table:
+    """Return the lines above the table: the hardware, the data, the placement policies and the user's question."""
+    placements = dict.fromkeys(column.setup.placement for column in table.columns if column.setup)
+    is_own_axis = all(list(column.axes) == ["pangu.placement"] for column in table.columns)
+    lines = {
+        "Hardware": _describe_by_design(table, lambda setup: setup.hardware),
+        "Data": _describe_by_design(table, lambda setup: setup.data),
+        "Placement": ", ".join(placements) if is_own_axis else _describe_by_design(table, lambda setup: setup.placement),
+        "Required": "; ".join(text.strip() for text in table.requirements),
+    }
+    return replace(_tabulate_lines("", (line for line in lines.items() if line[1])), is_summary=True)
+
+
+def _describe_by_design(table: DesignTable, get_phrase: Callable[[Setup], str]) -> str:
+    """Return the phrase that all designs share, or else each phrase after the names of its designs."""
+    names: dict[str, list[str]] = {}
+    for column in table.columns:
+        if column.setup is not None:
+            names.setdefault(get_phrase(column.setup), []).append(column.name)
+    if len(names) == 1:
+        return next(iter(names))
+    return ". ".join(f"With {join_words(designs)}: {phrase}" for phrase, designs in names.items())
+
+
+def _list_legend(table: DesignTable, cells: Sequence[Cell]) -> Iterator[str]:
+    marks = {cell.mark for cell in cells}
+    if Mark.BEST in marks:
+        yield f"{SYMBOLS[Mark.BEST]} is the best of its row, by more than the error."
+    if Mark.FAILING in marks:
+        yield f"{SYMBOLS[Mark.FAILING]} misses a requirement or a limit."
     if (layout_count := max(len(column.assessments) for column in table.columns)) > 1:
-        ends = ", or with its ends in brackets" * any("(" in text for text in texts)
-        yield f"Means of {layout_count} layouts, ± their 95 % interval{ends}."
-    if any(text.startswith((">", "≥")) for text in texts):
+        yield f"Values are means of {layout_count} layouts, with 95 % intervals in parentheses."
+    if any(cell.text.startswith((">", "≥")) for cell in cells):
         yield "> marks a lower bound."
-    if any(text.endswith(MISPLACED_MARK) for text in texts):
-        yield f"{MISPLACED_MARK} marks a repair that breaks the placement rule."
+    for outcome, consequence in CONSEQUENCES.items():
+        if any(outcome == cell.text or outcome in cell.note for cell in cells):
+            yield f'"{capitalize(outcome)}": {consequence}.'
     for column in table.columns:
         if column.rejection_reason:
             yield f"{column.name} is rejected: {column.rejection_reason.rstrip('.')}."
     names: dict[str, dict[str, None]] = {}
+    labels: dict[str, dict[str, None]] = {}
     for definition in table.rows:
         for column, cell in zip(table.columns, get_cells(table, definition.name), strict=True):
             if cell.reason and cell.outcome is None:
                 names.setdefault(cell.reason, {})[column.name] = None
+                labels.setdefault(cell.reason, {})[format_label(table, definition)] = None
     for reason, designs in names.items():
-        yield f"{capitalize(reason)}." if len(designs) == len(table.columns) else f"{', '.join(designs)}: {reason}."
+        rows = join_words(list(labels[reason]))
+        scope = "" if len(designs) == len(table.columns) else f", with {join_words(list(designs))}"
+        is_of_few_rows = len(labels[reason]) <= _MAX_NAMED_ROWS
+        yield f"{capitalize(rows) if is_of_few_rows else 'Several rows'}{scope}: {reason}."
 
 
 def _tabulate_lines(title: str, lines: Iterable[tuple[str, str]]) -> Table:
@@ -121,9 +174,11 @@ def _tabulate_limits(table: DesignTable) -> Table:
     for name in lines:
         if isinstance(room := rooms[name], Room) and room.stored_bytes > room.usable_bytes:
             stored, usable = format_row([room.stored_bytes, room.usable_bytes], "B")
-            lines[name] += f"; today's {stored} exceed the usable {usable}"
+            lines[name] += f"; the stored {stored} exceed this capacity of {usable}"
     is_of_several = any(len(column.assessments) > 1 for column in table.columns)
-    return _tabulate_lines("What limits capacity" + ", in the first layout" * is_of_several, lines.items())
+    return _tabulate_lines(
+        "What limits the capacity with room to rebuild" + ", in the first layout" * is_of_several, lines.items()
+    )
 
 
 def _has_row(table: DesignTable, *prefixes: str) -> bool:
@@ -188,32 +243,31 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     assumptions = table.assumptions
     lines = {}
     if _has_row(table, "design.tolerated_available_") and (limit := _describe_quorums(table)):
-        lines["service"] = limit
-    if _has_row(table, "design.usable_bytes", "design.usd_per_tb_year"):
-        lines["usable"] = f"No disk is over {format_quantity(assumptions.fill_limit, 'ratio')} full" + (
-            f", even after any one {name_level(assumptions.reserved_level)}"
+        lines["Quorums"] = limit
+    if _has_row(table, "design.capacity_bytes", "design.usable_bytes", "design.usd_per_tb_year"):
+        lines["Capacity"] = f"The fill limit of a disk is {format_quantity(assumptions.fill_limit, 'ratio')}. " + (
+            f"With room to rebuild, it holds even after any one {name_level(assumptions.reserved_level)}"
             f"{' or smaller unit' * (assumptions.reserved_level != 'disk')} is rebuilt."
             if assumptions.reserved_level
-            else ". No room is reserved, because no loss can be rebuilt."
+            else "No room is reserved, because no failure can be rebuilt."
         )
-        today = next((assessment.room for assessment in table.columns[0].assessments), None)
-        if isinstance(today, Room):
-            lines["usable"] += f" Today's data is {format_quantity(today.stored_bytes, 'B')}."
     if data := _describe_data(table):
-        lines["data"] = data
+        lines["Data"] = data
     if _has_row(table, "design.usd_per_"):
-        lines["cost"] = "Machines, disks and power, at the prices of cluster.costs."
+        lines["Prices"] = f"{_describe_by_design(table, lambda setup: setup.prices)} (cluster.costs)."
+    if any(column.setup for column in table.columns):
+        lines["Repair throttle"] = f"{_describe_by_design(table, lambda setup: setup.throttle)} (pangu.repair)."
     # With several layouts, the cells have intervals.
     sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]
     if _has_row(table, "design.yearly_"):
-        lines["yearly"] = _describe_failure_rates(table)
-        lines["yearly"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
+        lines["Failure rates"] = _describe_failure_rates(table)
+        lines["Failure rates"] += _describe_sampling_error(assessment.yearly for assessment in sampled)
     if _has_row(table, "design.outage_"):
-        lines["outage"] = (
-            f"Each machine is lost with a chance of {format_quantity(assumptions.outage_loss_ratio, 'ratio')}. "
-            "The row is per outage, not per year."
+        lines["Power outage"] = (
+            "Machines fail at once when they do not return from a power outage, each with a probability of "
+            f"{format_probability(assumptions.outage_loss_ratio)}. These rows are per power outage, not per year."
         )
-        lines["outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
+        lines["Power outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
     return _tabulate_lines("Assumptions", lines.items())
 
 
@@ -275,21 +329,22 @@ def _tabulate_estimates(table: DesignTable) -> Table:
         rows = []
         for assessment in column.assessments[:1]:
             risks = {
-                "a year": assessment.yearly,
-                "an outage": assessment.outage,
+                "in a year": assessment.yearly,
+                "if 1 % of machines fail at once": assessment.outage,
             }
             for label, risk in risks.items():
                 if isinstance(risk, Risk):
                     chance = risk.chance
-                    cells = [f"{chance.value:.2g}", f"{chance.low:.2g} to {chance.high:.2g}", risk.left_out]
+                    interval = f"{format_probability(chance.low)} to {format_probability(chance.high)}"
+                    cells = [format_probability(chance.value), interval, risk.left_out]
                     rows.append(Row([label, *cells]))
         return rows
 
     rows = _group_rows(table, map(list_risks, table.columns))
     column_count = 4 if any(row.cells[3] for row in rows if isinstance(row, Row)) else 3
     return Table(
-        title="Chances of a loss, with their sampling error",
-        columns=("", "chance", "95 % interval", "left out")[:column_count],
+        title="Probabilities of data loss, with their sampling error",
+        columns=("", "probability", "95 % interval", "left out")[:column_count],
         rows=[Row(row.cells[:column_count]) if isinstance(row, Row) else row for row in rows],
         numeric=(1, 2),
         legend="Of each design's first layout.",
@@ -327,7 +382,7 @@ def _tabulate_losses(table: DesignTable) -> Table:
     layout_count = max(len(column.assessments) for column in table.columns)
     return Table(
         title="Every simulated loss",
-        columns=("lost", "weight", "repaired", "at risk", "last copy", "rebuilt", "fullest disk"),
+        columns=("lost", "weight", "repaired", "degraded", "no redundancy", "rebuilt", "fullest disk"),
         rows=_group_rows(table, (_format_losses(_list_losses(column)) for column in table.columns)),
         numeric=range(1, 7),
         legend=(

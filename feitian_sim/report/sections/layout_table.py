@@ -7,7 +7,7 @@ from operator import attrgetter
 
 from feitian_sim.experiments.assessment.model import Movement, Survey
 from feitian_sim.experiments.assessment.table import DesignTable
-from feitian_sim.kernel.number_format import counted, format_labelled, format_number
+from feitian_sim.kernel.number_format import PROBABILITY, counted, format_labelled, format_number, format_row
 from feitian_sim.report.model import Heading, Priority, Row, Table
 
 _QUANTILES = {"minimum": "emptiest", "p10": "p10", "p50": "median", "p90": "p90", "maximum": "fullest"}
@@ -64,12 +64,12 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
     yield _read_row(surveys, "spare racks", "spare_racks", "", "pangu.spare_racks_count")
     if any(survey and survey.servers.count > 1 for survey in surveys):
         yield from _list_movement_rows(surveys, "shrunk", "leave")
-    yield Heading("Risk of data loss if at once")
-    yield _read_row(surveys, "a rack fails", "one_rack_lost.any_loss_ratio", "ratio", "pangu.rack_loss_ratio")
-    yield _read_row(surveys, "two racks fail", "two_racks_lost.any_loss_ratio", "ratio", "pangu.two_rack_loss_ratio")
+    yield Heading("Probability of data loss if at once")
+    yield _read_row(surveys, "a rack fails", "one_rack_lost.any_loss_ratio", PROBABILITY, "pangu.rack_loss_ratio")
+    yield _read_row(surveys, "two racks fail", "two_racks_lost.any_loss_ratio", PROBABILITY, "pangu.two_rack_loss_ratio")
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
         risks = [survey and survey.burst_of(failures) for survey in surveys]
-        yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", "ratio", "pangu.burst_loss_ratio")
+        yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", PROBABILITY, "pangu.burst_loss_ratio")
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")
     for level in ("disks", "servers", "racks", "power_domains"):
         yield Heading(f"Fill of {level.replace('_', ' ')}")
@@ -80,6 +80,8 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
 def _read_row(records: Sequence[object], label: str, field: str, unit: str, *metrics: str) -> Row:
     """Return a row with a numeric field of each variant's record, which may be None."""
     values = [None if record is None else attrgetter(field)(record) for record in records]
+    if unit == PROBABILITY:
+        return Row([label, *format_row(values, unit)], metrics)
     return Row(format_labelled(label, values, unit), metrics)
 
 

@@ -98,7 +98,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         return options
     if name in DESIGN_ROWS:
         row = DESIGN_ROWS[name]
-        kind = f"a row of `feitian assess`; {row.better} is better"
+        kind = "a row of `feitian assess`" + (f"; {row.better} is better" if row.better else "")
         return (Explanation(name, kind, row.unit, "", "", row.definition),)
     found: list[Explanation] = []
     rejection: ScenarioError | None = None

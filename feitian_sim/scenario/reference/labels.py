@@ -16,11 +16,15 @@ from ruamel.yaml import YAML
 
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.runtime.load_limits import LOAD_LIMITS, Wait
+from feitian_sim.scenario.design_rows import ANY_UNIT, DESIGN_ROWS, LEVELS
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.reference.explain import Explanation, explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _SEPARATOR = re.compile(r"[:,] | (during) (?:the )?| (since the first fault or operation)", re.IGNORECASE)
+#: What the table of designs adds to a label: a limit in parentheses, and the name of what fails.
+_LIMIT = re.compile(r" \([^()]*\)$")
+_NAMED_FAILURE = re.compile(rf"(?<=the failure of )(?:{'|'.join(LEVELS).replace('_', ' ')}) \S+$")
 _UTILISATION = "a row of a table of utilisation"
 #: What the utilisation of a resource is, by its kind of meter.
 _METERS = {
@@ -59,6 +63,8 @@ def explain_label(text: str) -> tuple[Explanation, ...]:
     """Return every meaning of a label, a term or a synonym; none if it is unknown. Case and a plural s are ignored."""
     if found := _index_labels().get(_normalize(text)):
         return tuple(found)
+    if found := _index_labels().get(_normalize(_NAMED_FAILURE.sub(f"a {ANY_UNIT}", _LIMIT.sub("", text)))):
+        return tuple(found)
     # A composed label, such as "p99 during repair" or "Pangu: repair, total time", has the meanings of its parts.
     parts = [part for part in _SEPARATOR.split(text) if part]
     meanings = [_index_labels().get(_normalize(part), []) for part in parts]
@@ -76,7 +82,7 @@ def _normalize(text: str) -> str:
 @cache
 def _index_labels() -> Mapping[str, list[Explanation]]:
     index: dict[str, list[Explanation]] = {}
-    for name, explanation in (*_list_terms(), *_list_summary_rows(), *_list_resources()):
+    for name, explanation in (*_list_terms(), *_list_summary_rows(), *_list_design_rows(), *_list_resources()):
         meanings = index.setdefault(_normalize(name), [])
         if explanation not in meanings:
             meanings.append(explanation)
@@ -113,6 +119,13 @@ def _list_summary_rows() -> Iterator[tuple[str, Explanation]]:
         for row in system.summary:
             kind = f"a row of the Summary, under {system.title}; the metric {row.metric}"
             yield row.label, replace(explain(row.metric), key=row.label, type=kind)
+
+
+def _list_design_rows() -> Iterator[tuple[str, Explanation]]:
+    for row in DESIGN_ROWS.values():
+        kind = f"the row {row.name} of `feitian assess`"
+        for label in dict.fromkeys(map(row.format_label, (ANY_UNIT, *LEVELS))):
+            yield label, Explanation(label, kind, row.unit, "", "", row.definition)
 
 
 def _list_resources() -> Iterator[tuple[str, Explanation]]:

@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.pangu.survey.measures import usd_per_year
-from feitian_sim.report.sections.design_rows import list_rows
+from feitian_sim.report.sections.design_table import tabulate_designs
 from feitian_sim.scenario import load
 
 SURVIVAL = {"design.tolerated_machines_count", "design.tolerated_available_machines_count"}
@@ -47,7 +47,7 @@ def test_each_quantity_is_identical_in_all_commands(
     assert cells["durability"].keys() >= {"design.yearly_loss_ratio", "design.outage_loss_ratio"}
     for command, own in cells.items():
         assert own == {name: cells["assess"][name] for name in own}, command
-    for row in list_rows(tables["quick"]):
-        assert " ".join(" ".join(row.cells).split()) in imported
+    for row in tabulate_designs(tables["quick"]).value_rows:
+        assert " ".join(map(str, row.cells)) in imported
     yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.capacity_bytes"].value / 1e12
     assert yearly_usd == pytest.approx(usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)

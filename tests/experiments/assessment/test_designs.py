@@ -111,7 +111,7 @@ def test_a_missing_value_or_a_lower_bound_meets_no_upper_limit() -> None:
 
 @pytest.mark.parametrize(
     ("other", "chosen", "remark"),
-    [(1.1, ("a", "b"), "The tie includes today's design, a."), (2.0, ("a",), "The runner-up is b (2 per million).")],
+    [(1.1, ("a", "b"), "The tie includes the current design, a."), (2.0, ("a",), "The runner-up is b (1 in 500,000).")],
 )
 def test_chances_within_their_error_tie(other: float, chosen: tuple[str, ...], remark: str) -> None:
     designs = {
@@ -120,7 +120,7 @@ def test_chances_within_their_error_tie(other: float, chosen: tuple[str, ...], r
     }
     table = _choose(designs, objective="design.yearly_loss_ratio")
     assert table.chosen == chosen
-    assert table.answer[0].endswith("(1 per million).")
+    assert table.answer[0].endswith("(1 in 1 million).")
     assert table.answer[1].startswith(remark)
     twice = _choose({name: layouts * 2 for name, layouts in designs.items()}, objective="design.yearly_loss_ratio")
     assert twice.chosen == chosen
@@ -209,7 +209,8 @@ def test_a_file_is_compared_at_its_fill_limit(tmp_path: Path, monkeypatch, capsy
     assert results.recommended == ["three"]
     assert results.missed["two"] == ["design.tolerated_racks_count >= 2: it has 1"]
     assert results.summary.query("metric == 'design.switch_ratio'")["value"].tolist() == [0, 0]
-    assert placed == [3, 2]
+    # Once for all losses, and once for the run that measures the utilisation.
+    assert placed == [3, 3, 2, 2]
 
     # Neither a resumed study nor another question assesses a design again.
     assert feitian_sim.resume(results.directory).digest == results.digest
@@ -218,7 +219,8 @@ def test_a_file_is_compared_at_its_fill_limit(tmp_path: Path, monkeypatch, capsy
     options = f"--baseline three --metric design.usable_bytes --json --no-figures -j 1 -o {tmp_path}"
     assert invoke(["assess", str(path), *options.split()]) is ExitCode.FAILED
     assert [row["name"] for row in json.loads(capsys.readouterr().out)["rows"]] == ["design.usable_bytes"]
-    assert placed == [3, 2]
+    # Once for all losses, and once for the run that measures the utilisation.
+    assert placed == [3, 3, 2, 2]
 
 
 @pytest.mark.release

@@ -10,7 +10,9 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.scenario import load
+from feitian_sim.scenario.design_rows import find_row
 from tests.support.layouts import compute_usable_tb, survey_of
 
 pytestmark = pytest.mark.slow
@@ -30,11 +32,12 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureF
     return run_command
 
 
-def read_row(screen: str, label: str) -> list[float]:
-    """Return the numbers after the label of a row and its unit."""
-    match = re.search(rf"{label}, \S+((?: [\d.,]+)+)", screen)
+def read_capacities(screen: str) -> list[float]:
+    """Return the capacities with room to rebuild a disk, in the unit of their row."""
+    label = capitalize(find_row("design.usable_bytes").format_label("disk"))
+    match = re.search(rf"{label}((?: [*✗]? ?[\d.,]+ .?B)+)", screen)
     assert match, screen
-    return [float(number.replace(",", "")) for number in match[1].split()]
+    return [float(number.replace(",", "")) for number in re.findall(r"[\d.,]+", match[1])]
 
 
 def test_a_key_that_decides_the_capacity_gets_no_warning(run: Run) -> None:
@@ -44,7 +47,7 @@ def test_a_key_that_decides_the_capacity_gets_no_warning(run: Run) -> None:
         " machine: {disks: 1, disk: {capacity: 20MB}}}, pangu: {dataset: {bytes: 4MB, file_size: 16KiB}}}"
     )
     screen = run("assess", "a.yaml", "--quick", "--vary=pangu.allocation_unit=4KiB,64KiB")
-    small, large = read_row(screen, "usable, room to rebuild a disk")
+    small, large = read_capacities(screen)
     assert small / large == pytest.approx(4, rel=0.02)
     assert "has no effect" not in screen
     assert "data moved if" not in screen
@@ -59,7 +62,7 @@ def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
     )
     screen = run("assess", "a.yaml", "--quick", "--all")
     assert screen.startswith("With rs-10-4, the loss of one machine destroys data.")
-    assert read_row(screen, "1 server fails") == [100, 0]
+    assert "1 server fails 1 in 1 0 " in screen
 
 
 def test_hdfs_can_hold_what_it_stores(run: Run) -> None:
@@ -108,7 +111,7 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
     assert "the loss of one disk, the repair stops because disks" in assessed
     assert re.search(r"the loss of one machine[^.]*, the repair stops because the placement rule", assessed)
     for screen in (imported, assessed):
-        (usable_tb,) = read_row(screen, "usable, room to rebuild a disk")
+        (usable_tb,) = read_capacities(screen)
         if is_backfilling:
             assert 1.7 < usable_tb < 1.87
         else:

@@ -188,7 +188,7 @@ def test_the_reserve_is_named_after_the_level_that_needs_it(tmp_path: Path, caps
     )
     assert invoke(["assess", "--quick", str(file), "-o", str(file.parent)]) == 0
     out = capsys.readouterr().out
-    assert re.search(r"usable, room to rebuild a disk, TB +2.55", out)
+    assert re.search(r"room to rebuild a disk +2.55 TB", out)
     assert "C/h4/d" in out
 
 

@@ -2,35 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 import numpy as np
 from matplotlib.lines import Line2D
-from matplotlib.ticker import NullFormatter
+from matplotlib.ticker import FuncFormatter, NullFormatter
 
 from feitian_sim.experiments.assessment.model import Missing, UnitLoss
 from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import format_probability, format_quantity
 from feitian_sim.report.data.series import Floats, Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, draw_named
 from feitian_sim.report.figures.drawing.gallery import Gallery
-from feitian_sim.report.figures.drawing.style import BASELINE_GREY, SeriesStyle, choose_styles, paper_style
+from feitian_sim.report.figures.drawing.style import PAGE_IN, SeriesStyle, choose_styles, paper_style
 from feitian_sim.report.figures.drawing.units import Scale, amount, run_time
 from feitian_sim.report.plots import Plotter, as_list
 from feitian_sim.report.sections.design_rows import name_incident
 
-#: The axis of outages in a year ends at ten, and starts at a power of ten in this range.
+#: The axis of power outages in a year goes from 0.001 to 10.
+_FIRST_POWER = -3
 _LAST_POWER = 1
-_FIRST_POWERS = (-9, -3)
 _POINTS_PER_DECADE = 5
 _YEARLY_ROW = "design.yearly_loss_ratio"
 _OUTAGE_ROW = "design.outage_loss_ratio"
 _PLAIN = Scale(1.0, "")
 _CURVE_POINTS = 121
 _MARKERS_PER_LINE = 4
+_MAX_NAME_WORDS = 4
 
 
 class _Design(NamedTuple):
@@ -106,10 +108,10 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
         for incident in incidents:
             time_scale = run_time(max(series.x[-1] for _, series in curves[incident]))
             byte_scale = amount(max(series.largest for _, series in curves[incident]))
-            panel = builder.panel(incident, time_scale, byte_scale, "missing data")
+            panel = builder.panel(incident, time_scale, byte_scale, "data to rebuild")
             _draw_lines(panel, curves[incident])
-            panel.axes.set_title(f"loss of {name_incident(incident)}")
-            panel.axes.set_xlabel(f"time since the loss ({time_scale.unit})")
+            panel.axes.set_title(f"failure of {name_incident(incident)}")
+            panel.axes.set_xlabel(f"time since the failure ({time_scale.unit})")
             panel.axes.set_xlim(left=0)
             panel.axes.set_ylim(bottom=0)
         while builder.has_room:
@@ -117,8 +119,8 @@ def draw_recovery(_table: DesignTable, designs: Sequence[_Design], layout: Layou
         _add_legend(builder, designs)
     return builder.finish(
         "recovery",
-        "Recovery after a loss",
-        "Missing replicas or shards, as the mean over the losses. A line that ends above zero has not recovered.",
+        "Recovery after a failure",
+        "Missing replicas or shards, as the mean over the failures. A line that ends above zero has not recovered.",
     )
 
 
@@ -137,44 +139,43 @@ def _get_chances(column: Column) -> tuple[float, float] | None:
     return yearly, outage
 
 
-def _choose_outage_counts(chances: Iterable[tuple[float, float]]) -> Floats:
-    """Return numbers of outages in a year. The first is so small that the lines show the risk without outages."""
-    negligible = min((0.1 * yearly / outage for yearly, outage in chances if yearly and outage), default=1.0)
-    first_power = int(np.clip(np.floor(np.log10(negligible)), *_FIRST_POWERS))
-    return 10.0 ** (
-        np.arange(first_power * _POINTS_PER_DECADE, _LAST_POWER * _POINTS_PER_DECADE + 1) / _POINTS_PER_DECADE
-    )
-
-
 def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout) -> Drawing | Omitted:
-    """Draw the chance of a loss in a year against the assumed number of power outages in it."""
+    """Draw the annual probability of data loss against the assumed number of power outages in it."""
     known = [(design, pair) for design in designs if (pair := _get_chances(design.column))]
     if not known:
-        return Omitted("no design has a chance of a loss both for a year and for a power outage")
-    counts = _choose_outage_counts(pair for _, pair in known)
+        return Omitted("no design has a probability of data loss both for a year and for a power outage")
+    steps = np.arange(_FIRST_POWER * _POINTS_PER_DECADE, _LAST_POWER * _POINTS_PER_DECADE + 1)
+    counts = 10.0 ** (steps / _POINTS_PER_DECADE)
     curves = [(design, Series(counts, combine_chances(*pair, counts))) for design, pair in known]
-    (panel_name,) = layout.select(["as placed"])
-    builder = layout.create_builder(1, 2.2, columns=1)
+    (panel_name,) = layout.select(["outages"])
+    builder = replace(layout, width_in=layout.width_in or PAGE_IN).create_builder(1, 2.4, columns=1)
     builder.label_break = " "
     chances = np.concatenate([series.y for _, series in curves])
     drawn = [design for design, _ in known]
     with paper_style():
         _add_legend(builder, drawn)
-        panel = builder.panel(panel_name, _PLAIN, _PLAIN, "chance of a loss in a year")
+        panel = builder.panel(panel_name, _PLAIN, _PLAIN, "annual probability of data loss")
         _draw_lines(panel, curves)
         panel.axes.set(xscale="log", xlim=(counts[0], counts[-1]))
-        builder.mark("one outage a year", panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7))
         panel.axes.set(yscale="log", ylim=(chances.min() / 3, min(1.3, 3 * chances.max())))
         panel.axes.yaxis.set_minor_formatter(NullFormatter())
-        panel.axes.set(title=f"layout {panel_name}", xlabel="assumed power outages per year")
+        panel.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: format_probability(value)))
+        panel.axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
+        panel.axes.set(xlabel="assumed power outages per year")
     destroyed = format_quantity(table.assumptions.outage_loss_ratio, "ratio")
     caption = f"Each outage destroys {destroyed} of the machines."
     rows = (_YEARLY_ROW, _OUTAGE_ROW)
     if bounded := [name for name, _, column in drawn if any(_is_lower_bound(column, row) for row in rows)]:
-        caption += f" Only a lower bound: {join_words(bounded)}."
+        caption += f" Lower bound: {_name_few(bounded)}."
     if undrawn := [design.name for design in designs if design not in drawn]:
-        caption += f" Not drawn, because unknown or 0: {join_words(undrawn)}."
-    return builder.finish("outages", "Yearly chance of a loss against power outages", caption)
+        caption += f" Unknown or 0: {_name_few(undrawn)}."
+    return builder.finish("outages", "Annual probability of data loss, including power outages", caption)
+
+
+def _name_few(names: Sequence[str]) -> str:
+    """Return the names, or their number if they would make a caption too long."""
+    text = join_words(names)
+    return text if len(text.split()) <= _MAX_NAME_WORDS else f"{len(names)} of the designs"
 
 
 def _is_lower_bound(column: Column, row: str) -> bool:

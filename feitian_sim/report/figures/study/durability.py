@@ -11,9 +11,10 @@ from typing import Any
 
 import numpy as np
 from matplotlib.lines import Line2D
-from matplotlib.ticker import MaxNLocator
+from matplotlib.ticker import FuncFormatter, MaxNLocator, NullFormatter
 
 from feitian_sim.experiments.losses.figures import format_method
+from feitian_sim.kernel.number_format import format_probability
 from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import RING, Drawing, FigureBuilder, Omitted, Panel
@@ -80,7 +81,9 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
     points = {variant["label"]: (_point(variant["figures"], across), _point(variant["figures"], up)) for variant in shown}
     known = {label: (x, y) for label, (x, y) in points.items() if x is not None and y is not None}
     x_scale = scale_of("B", max(x[0] for x, _ in known.values())) if across == _TRAFFIC else _PLAIN
-    panel = builder.panel(f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "P(any loss in a year)")
+    panel = builder.panel(
+        f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "annual probability of data loss"
+    )
     # Less is better in both coordinates of a rank.
     ranks = {label: (x[0], -y[0] if up == _NINES else y[0]) for label, (x, y) in known.items()}
     bounds = [variant["label"] for variant in shown if variant["left_out"]]
@@ -110,6 +113,8 @@ def _pareto_panel(builder: FigureBuilder, variants: Sequence[Part], shown: Seque
     panel.axes.locator_params(axis="x", nbins=5)
     if up == _ANY:
         panel.axes.set_yscale("log")
+        panel.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: format_probability(value)))
+        panel.axes.yaxis.set_minor_formatter(NullFormatter())
     else:
         panel.axes.yaxis.set_major_locator(MaxNLocator(nbins=6, steps=[1, 2, 5, 10]))
     panel.axes.margins(0.1)

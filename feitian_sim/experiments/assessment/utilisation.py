@@ -1,0 +1,41 @@
+"""What is most utilised during the worst repair of a design, measured as in any run."""
+
+from __future__ import annotations
+
+from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assumptions, Missing, RepairOutcome, Utilisation
+from feitian_sim.experiments.assessment.observed import list_run_settings, observe_to_end, reload, sharing_layout
+from feitian_sim.experiments.assessment.repair_times import count_timing_requests
+from feitian_sim.experiments.copy_usage import measure_repair
+from feitian_sim.experiments.studies.incidents import AT_RISK, create_loss
+from feitian_sim.runtime.measured_run import MeasuredRun
+from feitian_sim.scenario.source.overrides import format_replacement
+
+
+def measure_worst_utilisation(design: Design, assumptions: Assumptions) -> Utilisation | Missing:
+    """Run the loss of the reserved level that takes the longest to repair, beside the steady loads."""
+    if reason := design.unbatched_reason:
+        return Missing(reason)
+    level = assumptions.reserved_level
+    if level is None or level not in design.losses.units:
+        return Missing("no failure can be repaired")
+    losses = {name: loss for name in design.losses.choose(level) if (loss := design.losses.lose(level, name).loss)}
+    outcome = RepairOutcome.find_worst(loss.outcome for loss in losses.values())
+    if outcome not in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED):
+        return Missing(CONSEQUENCES[outcome], outcome)
+    worst = max(losses, key=lambda name: losses[name].at_risk_s)
+    design.notify(f"measuring the utilisation while {level.replace('_', ' ')} {losses[worst].unit} is repaired")
+    fault = create_loss(design.loaded.scenario.cluster, f"{level}={worst}")
+    failing = reload(
+        design.loaded,
+        *list_run_settings(design.loaded, (), unit_count=len(design.losses.units[level].names)),
+        f"pangu.request_budget={count_timing_requests(design)}",
+        format_replacement("faults", [fault]),
+        lint=False,
+    )
+    with sharing_layout(design):
+        done = observe_to_end(failing, design.run, losses[worst].at_risk_s, AT_RISK, ())
+    run = MeasuredRun(scenario=failing.scenario, values=done.record.metrics, tables=done.tables)
+    if (usage := measure_repair(run).most_utilised) is None:
+        return Missing("the worst repair copies no data")
+    return Utilisation(resource=usage.label, ratio=usage.max_ratio)
