@@ -106,24 +106,27 @@ def _tabulate_setup(table: DesignTable) -> Table:
     """Return the lines above the table: the hardware, the data, the placement policies and the user's question."""
     placements = dict.fromkeys(column.setup.placement for column in table.columns if column.setup)
     is_own_axis = all(list(column.axes) == ["pangu.placement"] for column in table.columns)
-    lines = {
+    phrases = {
         "Hardware": _describe_by_design(table, lambda setup: setup.hardware),
         "Data": _describe_by_design(table, lambda setup: setup.data),
-        "Placement": ", ".join(placements) if is_own_axis else _describe_by_design(table, lambda setup: setup.placement),
-        "Required": "; ".join(text.strip() for text in table.requirements),
+        "Placement": _describe_by_design(table, lambda setup: setup.placement),
+        "Required": [text.strip() for text in table.requirements],
     }
-    return replace(_tabulate_lines("", (line for line in lines.items() if line[1])), is_summary=True)
+    if is_own_axis and placements:
+        phrases["Placement"] = [", ".join(placements)]
+    lines = (("" if number else label, text) for label, texts in phrases.items() for number, text in enumerate(texts))
+    return replace(_tabulate_lines("", lines), is_summary=True)
 
 
-def _describe_by_design(table: DesignTable, get_phrase: Callable[[Setup], str]) -> str:
+def _describe_by_design(table: DesignTable, get_phrase: Callable[[Setup], str]) -> list[str]:
     """Return the phrase that all designs share, or else each phrase after the names of its designs."""
     names: dict[str, list[str]] = {}
     for column in table.columns:
         if column.setup is not None:
             names.setdefault(get_phrase(column.setup), []).append(column.name)
     if len(names) == 1:
-        return next(iter(names))
-    return ". ".join(f"With {join_words(designs)}: {phrase}" for phrase, designs in names.items())
+        return list(names)
+    return [f"With {join_words(designs)}: {phrase}" for phrase, designs in names.items()]
 
 
 def _list_legend(table: DesignTable, cells: Sequence[Cell]) -> Iterator[str]:
@@ -254,9 +257,9 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     if data := _describe_data(table):
         lines["Data"] = data
     if _has_row(table, "design.usd_per_"):
-        lines["Prices"] = f"{_describe_by_design(table, lambda setup: setup.prices)} (cluster.costs)."
-    if any(column.setup for column in table.columns):
-        lines["Repair throttle"] = f"{_describe_by_design(table, lambda setup: setup.throttle)} (pangu.repair)."
+        lines["Prices"] = ". ".join(_describe_by_design(table, lambda setup: setup.prices)) + " (cluster.costs)."
+    if throttles := _describe_by_design(table, lambda setup: setup.throttle):
+        lines["Repair throttle"] = ". ".join(throttles) + " (pangu.repair)."
     # With several layouts, the cells have intervals.
     sampled = [column.assessments[0] for column in table.columns if len(column.assessments) == 1]
     if _has_row(table, "design.yearly_"):
