@@ -24,8 +24,11 @@ from feitian_sim.experiments.assessment.model import (
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, RowDefinition
 from feitian_sim.experiments.results.statistics import compute_metric_interval, mean
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS, PREFIX, find_row, split_row_name
+from feitian_sim.scenario.design_rows import DESIGN_ROWS, NAMED_ROWS
 from feitian_sim.scenario.design_rows import LEVELS as LEVELS
+from feitian_sim.scenario.design_rows import PREFIX as PREFIX
+from feitian_sim.scenario.design_rows import find_row as find_row
+from feitian_sim.scenario.design_rows import split_row_name as split_row_name
 from feitian_sim.scenario.metrics import MetricTable, library
 
 SWITCH = "design.switch_ratio"

@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.experiments.assessment.rows import PREFIX, find_row
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.durability.study import COST, Durability
 from feitian_sim.experiments.losses.figures import describe_methods, format_method
@@ -18,7 +19,6 @@ from feitian_sim.report.data.run_data import read_document
 from feitian_sim.report.model import Heading, Listing, Priority, Report, Row, Table, Text
 from feitian_sim.report.sections.design_table import describe_dangers, describe_designs
 from feitian_sim.report.sections.intervals import format_interval
-from feitian_sim.scenario.design_rows import PREFIX, find_row
 
 if TYPE_CHECKING:
     from feitian_sim.report.figures.drawing.gallery import Gallery

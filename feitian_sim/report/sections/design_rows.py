@@ -7,12 +7,14 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Section
 from feitian_sim.experiments.assessment.rows import (
+    PREFIX,
     SWITCH,
     UTILISATION,
     find_level_of_clients,
     find_section,
     format_label,
     get_display_unit,
+    split_row_name,
 )
 from feitian_sim.experiments.assessment.table import Cell, DesignTable, RowDefinition
 from feitian_sim.kernel.measures.metric import AtLeast
@@ -21,7 +23,6 @@ from feitian_sim.kernel.number_format import choose_scale, format_in_scale, form
 from feitian_sim.report import model
 from feitian_sim.report.model import Heading, Mark, Row
 from feitian_sim.report.sections.design_marks import CAPACITY_ROWS, FILL_ROWS, mark_row
-from feitian_sim.scenario.design_rows import ANY_UNIT, PREFIX, split_row_name
 
 #: With these, the repair never ends, so a cell shows the outcome in place of a number.
 ENDLESS_OUTCOMES = (RepairOutcome.LOST, RepairOutcome.NO_ROOM, RepairOutcome.NO_PLACE, RepairOutcome.UNDETECTED)
@@ -42,7 +43,7 @@ _NO_CELL = Cell(value=None)
 
 def name_level(level: str | None) -> str:
     """Return a level as words, such as ``power domain``."""
-    return (level or ANY_UNIT).replace("_", " ")
+    return (level or "unit").replace("_", " ")
 
 
 def name_incident(incident: str) -> str:
