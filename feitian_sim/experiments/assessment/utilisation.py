@@ -17,8 +17,11 @@ def measure_worst_utilisation(design: Design, assumptions: Assumptions) -> Utili
     if reason := design.unbatched_reason:
         return Missing(reason)
     level = assumptions.reserved_level
-    if level is None or level not in design.losses.units:
+    if level is None:
         return Missing("no failure can be repaired")
+    if not design.losses.units[level].names[0]:
+        # A cluster without zones is all in one.
+        return Missing(CONSEQUENCES[RepairOutcome.LOST], RepairOutcome.LOST)
     losses = {name: loss for name in design.losses.choose(level) if (loss := design.losses.lose(level, name).loss)}
     outcome = RepairOutcome.find_worst(loss.outcome for loss in losses.values())
     if outcome not in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED):
