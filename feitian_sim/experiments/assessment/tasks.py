@@ -102,6 +102,7 @@ def assess_designs(
             raise _create_error(study, reasons)
         others = [point for point in points if point != first and point not in reasons]
         assumptions = yield from _widen_assumptions(study, context, others, result.assumptions, sections)
+        assumptions = _include_zones(assumptions, [study.variants[point] for point in others])
         has_switch = measures_switch and first == points[0] and len(points) > 1 and not result.is_too_small
         today_spec = _create_spec(study.variants[first])
         tasks = {}
@@ -175,6 +176,16 @@ def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple
         Basis(point.name, tuple(run_folder(_locate(context, point), run) for run in range(layouts)))
         for point in study.points
     )
+
+
+def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assumptions:
+    """Return the assumptions with zones among what is never lost, if that holds for another design that has zones."""
+    from feitian_sim.experiments.assessment.risks import select_yearly_faults
+
+    zoned = next((loaded for loaded in others if loaded.scenario.cluster.zone_names), None)
+    if zoned is None or "zone" in assumptions.never_lost or "zone" not in select_yearly_faults(zoned).never_lost:
+        return assumptions
+    return replace(assumptions, never_lost=(*assumptions.never_lost, "zone"))
 
 
 def _list_points(study: Study, today: Point | None) -> list[Point]:
