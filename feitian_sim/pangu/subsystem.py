@@ -62,7 +62,7 @@ PANGU = Subsystem(
     title="Pangu (storage)",
     summary=(
         loss("pangu.chunks_lost", "Chunks lost"),
-        if_positive("pangu.time_at_risk_s", "Time degraded", note="Degraded chunks are below full redundancy."),
+        if_positive("pangu.time_at_risk_s", "Time degraded", note="A degraded chunk lacks a replica or a shard."),
         if_positive("pangu.read_bytes_per_s", "Read throughput"),
         if_positive("pangu.write_bytes_per_s", "Write throughput"),
         SummaryRow("pangu.drain_s.max", "Drain time"),

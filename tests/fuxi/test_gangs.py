@@ -90,7 +90,7 @@ def test_jobs_of_an_swf_trace_are_rigid(model, tmp_path):
     assert list(completions_s(result).values()) == pytest.approx([101.7, 201.3, 300.9, 400.5], abs=0.5)
     assert result.tables.lookup("fuxi.trace_dropped", "reason", "rows") == {"asks for more than the cluster has": 1}
     assert result.warnings == (
-        "load t: 1 row(s) of the trace are left out, because their job asks for more than the cluster has",
+        "workload t: 1 row(s) of the trace are left out, because their job asks for more than the cluster has",
     )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import numpy as np
@@ -146,7 +147,7 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
     assert metrics["hardware.cross_zone_bytes"] > 128 * 2**20
     assert metrics["hardware.cross_zone_usd"] == pytest.approx(2 * metrics["hardware.cross_zone_bytes"] / 1e9)
     assert metrics["hardware.busiest_zone_link_ratio"] == pytest.approx(128 * 2**20 / 5e6 / 60, rel=0.03)
-    assert "the busiest 100 %: cluster.zones.bandwidth" in str(results)
+    assert re.search(r"Links between zones .*100 %.*cluster.zones.bandwidth", str(results))
 
 
 @pytest.mark.parametrize(

@@ -123,5 +123,7 @@ def _solve_transport(kept: coo_array, old_counts: Ints, new_counts: Ints) -> flo
     uses = csr_array((np.ones(len(pairs)), (ends, pairs)), shape=(len(old_counts) + len(new_counts), kept.nnz))
     row_count = int(old_counts.sum())
     limits = np.concatenate([old_counts, new_counts * row_count / new_counts.sum()])
-    solution = linprog(-kept.data.astype(np.float64), A_ub=uses, b_ub=limits, method="highs-ipm")
+    costs = -kept.data.astype(np.float64)
+    # The type stubs of SciPy do not know that the solver takes sparse matrices.
+    solution = linprog(costs, A_ub=uses, b_ub=limits, method="highs-ipm")  # type: ignore[call-overload]
     return -float(solution.fun) / row_count if solution.success else None

@@ -42,7 +42,7 @@ def test_each_lost_attempt_fails_and_runs_again(faults: list[str], lost: int) ->
     assert (metrics["fuxi.jobs_finished_count"], metrics["fuxi.instances_count"]) == (1, 12)
     assert metrics["fuxi.attempts_count"] == metrics["fuxi.instances_scheduled_count"] == 12 + lost
     assert metrics["fuxi.reruns_count"] == metrics["fuxi.attempts_failed_count"] == lost
-    assert any(period.state == "reruns" for period in list_periods(tables)) == bool(lost)
+    assert any(period.state == "task reruns" for period in list_periods(tables)) == bool(lost)
     (job,) = set(tables.column("fuxi.job_started", "job"))
     assert len(all_attempts_of(tables, job)["ok"]) == 12 + lost
 

@@ -94,10 +94,10 @@ def test_an_error_of_the_loop_is_raised_after_one_call_and_keeps_the_cache() -> 
 
 def test_a_compilation_is_reported_but_not_a_load(monkeypatch: pytest.MonkeyPatch) -> None:
     reports = []
-    monkeypatch.setattr(compiled._process, "listener", lambda: reports.append("compiling"))
+    monkeypatch.setattr(compiled._process, "listener", reports.append)
     _count_compilations(_new_loop())
     _count_compilations(_new_loop())
-    assert reports == ["compiling"]
+    assert reports == [True, False]
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])

@@ -13,8 +13,17 @@ from feitian_sim.report.formats.terminal import format_screen
 _FAULT_WORDS = {
     "rack-power-loss": "loses? power",
     "machine-crash": "crash",
-    "machine-loss": "lost with",
+    "machine-loss": "lost",
     "disk-fail": "disks? .* fails?",
+    "disk-slow": "disks? .* slow",
+    "disk-hang": "disks? .* hangs?",
+    "disk-full": "disks? .* full",
+    "machine-slow": "(machine|rack|zone)s? .* slow",
+    "process-kill": "killed",
+    "process-pause": "pauses?",
+    "process-slow": "process(es)? .* slow",
+    "network-partition": "network is partitioned",
+    "zone-partition": "cut off",
 }
 
 
