@@ -41,6 +41,8 @@ class DesignRow:
         """The unit in which :mod:`feitian_sim.kernel.number_format` writes its values."""
         if self.name.endswith("_loss_ratio"):
             return PROBABILITY
+        if self.name.startswith("design.throughput_"):
+            return "req/s"
         return DOLLARS if self.name.startswith("design.usd_") else self.unit
 
 

@@ -29,6 +29,12 @@ _VISIBLE_MARGIN_PERCENT = 5
 _MAX_LABEL_WIDTH = 44
 #: The legend names at most so many rows with the reason for their values.
 _MAX_NAMED_ROWS = 2
+#: What the labels of some rows leave unsaid, by the start of their names.
+_ROW_LEGENDS = {
+    "design.worst_at_risk_s": "Time degraded includes the time to detect the failure.",
+    "design.worst_utilisation_ratio": "A resource near 100 % limits the speed of the repair.",
+    SWITCH: "Data to move is a share of the bytes now on the disks.",
+}
 
 
 def describe_designs(table: DesignTable) -> list[Section]:
@@ -139,6 +145,7 @@ def _list_legend(table: DesignTable, cells: Sequence[Cell]) -> Iterator[str]:
         yield f"Values are means of {layout_count} layouts, with 95 % intervals in parentheses."
     if any(cell.text.startswith((">", "≥")) for cell in cells):
         yield "> marks a lower bound."
+    yield from (sentence for name, sentence in _ROW_LEGENDS.items() if _has_row(table, name))
     for outcome, consequence in CONSEQUENCES.items():
         if any(outcome == cell.text or outcome in cell.note for cell in cells):
             yield f'"{capitalize(outcome)}": {consequence}.'
@@ -268,7 +275,8 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     if _has_row(table, "design.outage_"):
         lines["Power outage"] = (
             "Machines fail at once when they do not return from a power outage, each with a probability of "
-            f"{format_probability(assumptions.outage_loss_ratio)}. These rows are per power outage, not per year."
+            f"{format_probability(assumptions.outage_loss_ratio)}. These rows are per power outage, and not part of the annual "
+            "probability."
         )
         lines["Power outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
     return _tabulate_lines("Assumptions", lines.items())
