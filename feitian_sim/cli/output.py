@@ -17,6 +17,9 @@ import click
 if TYPE_CHECKING:
     from feitian_sim.report.model import Report
 
+#: In a wider terminal, lines of text would be hard to follow.
+_MAX_TERMINAL_WIDTH = 132
+
 
 def print_json(document: object) -> None:
     """Print one JSON document."""
@@ -27,7 +30,7 @@ def print_report(report: Report, *, everything: bool = False) -> None:
     """Print a report without its footer: with ``everything``, also its details."""
     from feitian_sim.report.formats.terminal import WIDTH, format_screen
 
-    width = min(WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
+    width = min(_MAX_TERMINAL_WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
     is_coloured = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
     click.echo(format_screen(report, width=width, everything=everything, is_coloured=is_coloured))
 

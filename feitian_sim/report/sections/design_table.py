@@ -275,8 +275,8 @@ def _tabulate_assumptions(table: DesignTable) -> Table:
     if _has_row(table, "design.outage_"):
         lines["Power outage"] = (
             "Machines fail at once when they do not return from a power outage, each with a probability of "
-            f"{format_probability(assumptions.outage_loss_ratio)}. These rows are per power outage, and not part of the annual "
-            "probability."
+            f"{format_probability(assumptions.outage_loss_ratio)}. These rows are per power outage, and not part of "
+            "the annual probability."
         )
         lines["Power outage"] += _describe_sampling_error(assessment.outage for assessment in sampled)
     return _tabulate_lines("Assumptions", lines.items())
