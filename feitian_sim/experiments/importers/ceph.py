@@ -8,15 +8,25 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
 
+from feitian_sim.experiments.importers.ceph_damage import Damage
 from feitian_sim.experiments.importers.ceph_layout import UNKNOWN_SIZE, Disk, Layout, lay_out_report, lay_out_tree
-from feitian_sim.experiments.importers.ceph_map import UNIT_WEIGHT, ReportedMap, create_record, find_rule, read_id
+from feitian_sim.experiments.importers.ceph_map import (
+    MAX_DEPTH,
+    MAX_DISK_GROUPS,
+    UNIT_WEIGHT,
+    ReportedMap,
+    ReportedTree,
+    create_record,
+    find_rule,
+    read_id,
+)
 from feitian_sim.experiments.importers.ceph_table import read_table
 from feitian_sim.experiments.importers.ceph_usage import ERASURE_CODED, Total, count_data_pieces, read_count
 from feitian_sim.experiments.importers.crush_rule import (
@@ -40,10 +50,7 @@ from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_fro
 
 _COMMANDS = "`ceph report`, `ceph osd df tree` or `ceph osd tree`"
 _NO_CLASS = "none"
-_MAX_DEPTH = 32
 _TIB = 1 << 40
-#: Far above the 750 at which an OSD stops creating them by default.
-_MAX_DISK_GROUPS = 20_000
 #: Source: Ceph, ``osd_recovery_sleep_hybrid``.
 _HYBRID_PAUSE = "25ms"
 #: The fill of a cluster whose dump has none.
@@ -77,17 +84,21 @@ def import_ceph(
     report, tree = _documents(paths)
     result = Imported("A Ceph cluster, imported by `feitian import ceph`. This simulates Pangu on its hardware with its "
                       "layout, not Ceph's own protocols.")  # fmt: skip
-    buckets, disks = _from_report(report, tree) if report else _from_tree(tree)
-    sums = _read_sums(report, disks, result) if report and all(disk.used is None for disk in disks.values()) else {}
+    damage = Damage()
+    reported_tree = ReportedTree(report, damage) if report else None
+    buckets, disks = _from_report(report, reported_tree, tree) if reported_tree else _from_tree(tree)
+    has_fills = any(disk.used is not None for disk in disks.values())
+    sums = _read_sums(report, disks, damage, result) if report and not has_fills else {}
     classes = _totals(list(disks.values()), lambda disk: disk.device_class)
     if device_class is not None and device_class not in classes:
         raise ScenarioError(f"--device-class: {paths[0]} has no class {device_class!r} (classes: {some(classes)})")
     min_pieces = None
     usage = Usage()
     reported = None
-    if report:
-        reported = ReportedMap(report, {number: disk.reweight for number, disk in disks.items() if disk.is_in})
-        scheme, takes, pool_id, min_pieces, usage = _pool(report, buckets, disks, pool, device_class, result)
+    if reported_tree:
+        reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
+        reported = ReportedMap(report, reported_tree, reweights)
+        scheme, takes, pool_id, min_pieces, usage = _pool(report, reported, buckets, disks, pool, device_class, result)
     elif pool is not None:
         raise ScenarioError(f"--pool: {paths[0]} has no pools: add the output of `ceph report`")
     else:
@@ -96,6 +107,7 @@ def import_ceph(
     located = _located(takes, buckets, disks, device_class)
     if not located:
         raise ScenarioError(f"{paths[0]}: no OSD with a size and a weight is in the rule '{some(map(str, takes))}'")
+    _check_places(buckets, located, takes, damage)
     _account_for_disks(disks, located, buckets, result)
     members, spread, machine_type = _hosts(located, disks, takes, scheme.width, result)
     kept = {number: disks[number] for numbers in members.values() for number in numbers}
@@ -146,6 +158,7 @@ def import_ceph(
         total_tries=50 if reported is None else reported.total_tries,
         upmaps=layout.upmaps,
     )
+    result.warnings += damage.list_warnings()
     return result
 
 
@@ -336,6 +349,38 @@ def _check_repeats(nodes: Sequence[Field]) -> None:
             node["id"].expected("an id that no other node in its bucket has")
 
 
+def _check_places(
+    buckets: dict[int, _Bucket], located: dict[int, Location], takes: Sequence[Take], damage: Damage
+) -> None:
+    """Find buckets that share a name, and OSDs in two buckets of one root. Raises ScenarioError if the rule uses them."""
+    used_names = {name for location in located.values() for name in location.values()}
+    used_names |= {f"{name}~{take.device_class}" for name in used_names for take in takes}
+    first_ids: dict[str, int] = {}
+    for number, bucket in buckets.items():
+        if (first_id := first_ids.setdefault(bucket.name, number)) != number:
+            with nullcontext() if bucket.name in used_names else damage.defer(number):
+                bucket.source.fail(
+                    f"the buckets {first_id} and {number} are both named {bucket.name!r:.60}: expected distinct names"
+                )
+    children = {child for bucket in buckets.values() for child in bucket.children}
+    for root_id in sorted(buckets.keys() - children):
+        root = buckets[root_id].name
+        parents: dict[int, _Bucket] = {}
+        pending = [root_id]
+        while pending:
+            bucket = buckets[pending.pop()]
+            for child in bucket.children:
+                if child not in parents:
+                    parents[child] = bucket
+                    pending += [child] if child in buckets else []
+                elif child >= 0:
+                    with nullcontext() if child in located and root in used_names else damage.defer(child):
+                        bucket.source.fail(
+                            f"osd.{child} is in both {bucket.name:.60} and {parents[child].name:.60}: expected it once "
+                            f"below {root:.60}"
+                        )
+
+
 def _from_tree(tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
     buckets: dict[int, _Bucket] = {}
     disks: dict[int, Disk] = {}
@@ -352,8 +397,8 @@ def _from_tree(tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
         used = node["kb_used"].number() * 1024 if has_sizes else None
         if used is not None and used > capacity:
             node["kb_used"].expected(f"at most kb, {capacity / 1024:.0f}")
-        if node["pgs"].whole(0) > _MAX_DISK_GROUPS:
-            node["pgs"].expected(f"at most {_MAX_DISK_GROUPS:,} placement groups on an OSD")
+        if node["pgs"].whole(0) > MAX_DISK_GROUPS:
+            node["pgs"].expected(f"at most {MAX_DISK_GROUPS:,} placement groups on an OSD")
         weight = node["crush_weight"].number(capacity / _TIB)
         reweight = _read_reweight(node["reweight"])
         is_weightless = weight * UNIT_WEIGHT < 1 and (bool(node["crush_weight"]) or capacity > 0)
@@ -382,46 +427,49 @@ def _is_solid_state(device_class: str) -> bool:
     return any(word in device_class.lower() for word in ("ssd", "nvme", "flash"))
 
 
-def _from_report(report: Field, tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
+def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
+    """Return the buckets that can be read, and the OSDs. The errors of OSDs are added to ``reported.damage``."""
+    damage = reported.damage
     buckets, weights = {}, dict[int, float]()
-    for bucket in report["crushmap"]["buckets"].items():
-        items = {read_id(item["id"]): item["weight"].number() / UNIT_WEIGHT for item in bucket["items"].items()}
-        buckets[read_id(bucket["id"])] = _Bucket(
-            bucket["name"].text(), bucket["type_name"].text(), [*items], bucket["items"]
-        )
+    for bucket_id, record in reported.buckets.items():
+        items = {item: weight / UNIT_WEIGHT for item, weight in record.items.items()}
+        buckets[bucket_id] = _Bucket(record.name, record.type, [*items], reported.sources[bucket_id]["items"])
         weights |= {number: max(weight, weights.get(number, 0)) for number, weight in items.items()}
-    classes = {item["id"].whole(): item["class"].text("") for item in report["crushmap"]["devices"].items()}
-    metadata = {item["id"].whole(): item for item in report["osd_metadata"].items(optional=True)}
+    devices = report["crushmap"]["devices"].index_by("id")
+    if not report["crushmap"]["devices"]:
+        report["crushmap"]["devices"].expected("a list")
+    metadata = report["osd_metadata"].index_by("id")
+    absent = Field(None, report.file)
     disks: dict[int, Disk] = {}
     for osd in report["osdmap"]["osds"].items():
         number = _read_osd_id(osd["osd"], disks)
-        about = metadata.get(number, Field(None, report.file))
-        device_class = classes.get(number) or _NO_CLASS
-        reweight = _read_reweight(osd["weight"]) if osd["in"].whole() else 0
-        disks[number] = Disk(
-            name=f"osd.{number}",
-            device_class=device_class,
-            capacity=about["bluestore_bdev_size"].number(0) or weights.get(number, 0) * _TIB,
-            weight=weights.get(number, 0),
-            reweight=reweight,
-            solid_state=_is_solid_state(device_class)
-            or (device_class != "hdd" and about["rotational"].value in ("0", 0)),
-            unused="out" if not reweight else "" if weights.get(number) else "of weight 0",
-            down=not osd["up"].whole(),
-            has_log_on_ssd=about["journal_rotational"].value in ("0", 0),
-        )
+        # If the entry is damaged, the disk still has its part of the report's totals.
+        assumed = Field({"osd": number, "in": 1, "up": 1}, report.file)
+        disks[number] = _read_disk(assumed, absent, _NO_CLASS, weights.get(number, 0))
+        with damage.defer(number):
+            device_class = devices.get(number, absent)["class"].text("") or _NO_CLASS
+            disks[number] = replace(disks[number], device_class=device_class)
+            disks[number] = _read_disk(osd, metadata.get(number, absent), device_class, weights.get(number, 0))
     # The CRUSH map may keep an OSD that was removed, but that has neither metadata nor groups.
-    counts = report["num_pg_by_osd"].items(optional=True)
-    known_ids = {*metadata, *(row["osd"].whole() for row in counts if row["num_acting_pg"].whole())}
-    if absent := [f"osd.{number}" for number in sorted(known_ids - set(disks)) if weights.get(number)]:
-        report["osdmap"]["osds"].fail(f"{some(absent)} of crushmap.buckets are missing: the list is incomplete")
+    known_ids = set(metadata)
+    with suppress(ScenarioError):
+        counts = report["num_pg_by_osd"].index_by("osd")
+        known_ids |= {number for number, row in counts.items() if row["num_acting_pg"].value}
+    for number in sorted(known_ids - set(disks)):
+        if weights.get(number):
+            with damage.defer(number):
+                report["osdmap"]["osds"].fail(f"osd.{number} of crushmap.buckets is missing: the list is incomplete")
     # Before Luminous, a report has the statistics of each OSD.
-    stats = report["pgmap"]["osd_stats"].items(optional=True)
-    measured = {item["osd"].whole(): (item["kb"].number() * 1024, item["kb_used"].number() * 1024) for item in stats}
+    measured = {}
+    for number, item in report["pgmap"]["osd_stats"].index_by("osd").items():
+        with damage.defer(number):
+            measured[number] = item["kb"].number() * 1024, item["kb_used"].number() * 1024
     if tree:
         listed = _from_tree(tree)[1]
-        if absent := [disk.name for number, disk in disks.items() if not disk.unused and number not in listed]:
-            tree["nodes"].fail(f"{some(absent)} of the report are missing: take both dumps from one cluster")
+        for number, disk in disks.items():
+            if not disk.unused and number not in listed:
+                with damage.defer(number):
+                    tree["nodes"].fail(f"{disk.name} of the report is missing: take both dumps from one cluster")
         measured |= {number: (disk.capacity, disk.used) for number, disk in listed.items() if disk.used is not None}
     for number, (capacity, used) in measured.items():
         if capacity and number in disks:
@@ -430,7 +478,22 @@ def _from_report(report: Field, tree: Field) -> tuple[dict[int, _Bucket], dict[i
     return buckets, disks
 
 
-def _read_sums(report: Field, disks: dict[int, Disk], result: Imported) -> dict[str, _Sum]:
+def _read_disk(osd: Field, metadata: Field, device_class: str, weight: float) -> Disk:
+    reweight = _read_reweight(osd["weight"]) if osd["in"].whole() else 0
+    return Disk(
+        name=f"osd.{osd['osd'].whole()}",
+        device_class=device_class,
+        capacity=metadata["bluestore_bdev_size"].number(0) or weight * _TIB,
+        weight=weight,
+        reweight=reweight,
+        solid_state=_is_solid_state(device_class) or (device_class != "hdd" and metadata["rotational"].value in ("0", 0)),
+        unused="out" if not reweight else "" if weight else "of weight 0",
+        down=not osd["up"].whole(),
+        has_log_on_ssd=metadata["journal_rotational"].value in ("0", 0),
+    )
+
+
+def _read_sums(report: Field, disks: dict[int, Disk], damage: Damage, result: Imported) -> dict[str, _Sum]:
     """Return the totals of a report by class, or else its only one under the key "".
 
     Scales the disks to the total capacity, which includes their DB devices.
@@ -445,23 +508,27 @@ def _read_sums(report: Field, disks: dict[int, Disk], result: Imported) -> dict[
     sums = {}
     for name, group in groups.items():
         total = by_class[name] if by_class else report["osd_sum"]
-        up_bytes = sum(disk.capacity for disk in group if not disk.down)
-        if not any(not disk.unused and not disk.down for disk in group) and not total["kb"].number(0):
-            continue
-        capacity = total["kb"].number(least=1) * 1024
-        if total["kb_used"].number() * 1024 > capacity:
-            total["kb_used"].expected(f"at most kb, {capacity / 1024:.0f}")
-        # The total has a disk that is down only if the manager has had its statistics since it started.
-        all_bytes = sum(disk.capacity for disk in group)
-        has_down = capacity > (up_bytes + all_bytes) / 2
-        for disk in group:
-            disk.capacity *= capacity / max(1.0, all_bytes if has_down else up_bytes)
-        sums[name] = _Sum(used_bytes=total["kb_used"].number() * 1024, has_down=has_down)
+        with damage.defer(*(number for number, disk in disks.items() if name in ("", disk.device_class))):
+            if any(not disk.unused and not disk.down for disk in group) or total["kb"].number(0):
+                sums[name] = _scale_to_total(group, total)
     result.assumed.append(
         "The sizes of the disks are scaled to the report's total. For the size of each, also give the output of "
         "`ceph osd df tree -f json`."
     )
     return sums
+
+
+def _scale_to_total(disks: Sequence[Disk], total: Field) -> _Sum:
+    capacity = total["kb"].number(least=1) * 1024
+    if total["kb_used"].number() * 1024 > capacity:
+        total["kb_used"].expected(f"at most kb, {capacity / 1024:.0f}")
+    # The total has a disk that is down only if the manager has had its statistics since it started.
+    up_bytes = sum(disk.capacity for disk in disks if not disk.down)
+    all_bytes = sum(disk.capacity for disk in disks)
+    has_down = capacity > (up_bytes + all_bytes) / 2
+    for disk in disks:
+        disk.capacity *= capacity / max(1.0, all_bytes if has_down else up_bytes)
+    return _Sum(used_bytes=total["kb_used"].number() * 1024, has_down=has_down)
 
 
 def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, _Sum]) -> list[Total]:
@@ -485,6 +552,7 @@ def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, 
 
 def _pool(
     report: Field,
+    reported: ReportedMap,
     buckets: dict[int, _Bucket],
     disks: dict[int, Disk],
     wanted: str | None,
@@ -492,30 +560,41 @@ def _pool(
     result: Imported,
 ) -> tuple[Redundancy, list[Take], int, int | None, Usage]:
     """Choose a pool, and return its redundancy, its rule, its id, ``min_size`` and usage."""
-    stats = (report["pool_stats"] or report["pgmap"]["pool_stats"]).items(optional=wanted is not None)
-    stored = {item["poolid"].whole(): item["stat_sum"]["num_bytes"].number(least=-math.inf) for item in stats}
-    pools = sorted(report["osdmap"]["pools"].items(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
+    listed = report["pool_stats"] or report["pgmap"]["pool_stats"]
+    if not listed and wanted is None:
+        listed.expected("a list")
+    stats = listed.index_by("poolid")
+    stored = {}
+    for pool_id, entry in stats.items():
+        with reported.damage.tolerate("This pool counts as empty when the largest is chosen."):
+            stored[pool_id] = entry["stat_sum"]["num_bytes"].number(least=-math.inf)
+    pools = sorted(reported.sources.values(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
     names = {number: bucket.name for number, bucket in buckets.items()}
     candidates = pools
     if wanted is not None:
-        candidates = [pool for pool in pools if pool["pool_name"].text() == wanted]
+        candidates = [pool for pool in pools if pool["pool_name"].value == wanted]
         candidates = candidates or [pool for pool in pools if str(pool["pool"].whole()) == wanted]
     for pool in candidates:
-        takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
-        if device_class is None or _located(takes, buckets, disks, device_class):
-            break
+        is_chosen = device_class is None or wanted is not None
+        with nullcontext() if is_chosen else reported.damage.tolerate("This pool is not chosen."):
+            reported.require(pool["pool"].whole())
+            takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
+            if device_class is None or _located(takes, buckets, disks, device_class):
+                break
     else:
+        if device_class is not None:
+            reported.damage.require({number for number, disk in disks.items() if disk.device_class == device_class})
+        pool_names = some(str(pool["pool_name"].value) for pool in pools)
         named, classed = f" {wanted!r}" if wanted else "", f" on the class {device_class}" if device_class else ""
         report["osdmap"]["pools"].fail(
-            f"there is no pool{named}{classed} "
-            f"(pools: {some(pool['pool_name'].text() for pool in pools) or 'none; import `ceph osd df tree -f json`'})"
+            f"there is no pool{named}{classed} (pools: {pool_names or 'none; import `ceph osd df tree -f json`'})"
         )
     scheme, groups = _scheme(pool, report["osdmap"]["erasure_code_profiles"], result), pool["pg_num"].whole(least=1)
     result.read.append(
         f"Pool {pool['pool_name'].text()}: {scheme.name}, {groups:,} placement groups, "
         f"{size(stored.get(pool['pool'].whole(), 0))} stored. Rule: {'; '.join(map(str, takes))}."
     )
-    totals = next((item["stat_sum"] for item in stats if item["poolid"].whole() == pool["pool"].whole()), None)
+    totals = stats.get(pool["pool"].whole(), Field(None, report.file))["stat_sum"]
     usage = replace(_read_usage(totals) if totals else Usage(), stripe_bytes=pool["stripe_width"].whole(0))
     return scheme, takes, pool["pool"].whole(), pool["min_size"].whole(0) or None, usage
 
@@ -556,12 +635,12 @@ def _below(buckets: dict[int, _Bucket], name: str) -> Iterator[tuple[int, Locati
     parents = {child: number for number, bucket in reversed(real.items()) for child in bucket.children}
     pending = [[number] for number, bucket in real.items() if bucket.name == name]
     for path in pending:
-        while path[0] in parents and len(path) <= _MAX_DEPTH:
+        while path[0] in parents and len(path) <= MAX_DEPTH:
             path.insert(0, parents[path[0]])
     seen = set()
     while pending:
         path = pending.pop()
-        if len(set(path)) < len(path) or len(path) > _MAX_DEPTH:
+        if len(set(path)) < len(path) or len(path) > MAX_DEPTH:
             real[path[-1]].source.fail("the buckets contain each other, but must form a tree")
         if path[-1] not in seen:
             seen.add(path[-1])

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from typing import Literal
 
 import numpy as np
 
-from feitian_sim.experiments.importers.ceph_map import MappedPool, ReportedMap
-from feitian_sim.experiments.importers.ceph_usage import Total, heal, read_pool_size
+from feitian_sim.experiments.importers.ceph_map import MAX_DISK_GROUPS, MappedPool, ReportedMap
+from feitian_sim.experiments.importers.ceph_usage import PoolSize, Total, heal, read_pool_size
 from feitian_sim.experiments.importers.dump import Field
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.experiments.importers.layout import size, some
@@ -93,6 +94,7 @@ def lay_out_report(
     are_used = [bool(pool.count_groups()[own].any()) or pool is pools[0] for pool in pools]
     used_ids = [pool.record.id for pool, is_used in zip(pools, are_used, strict=True) if is_used]
     unsupported = sorted({feature for used_id in used_ids for feature in reported.unsupported[used_id]})
+    _check_group_counts(report, pools, own, kept)
     excess = reported.compare_counts(pools, {number for number, disk in disks.items() if disk.down})
     is_confirmed = excess is not None and int(np.abs(excess[own]).max()) <= _MAX_COUNT_ERROR
     is_real = is_confirmed or (not unsupported and (excess is not None or bool(report["osdmap"]["pg_upmap_items"])))
@@ -105,11 +107,12 @@ def lay_out_report(
             "tunables of Jewel on the same tree, so single disks are not as full as the real ones."
         )
         pools = [MappedPool.create(pool.record.model_copy(update={"upmaps": {}}), pool.crush_map) for pool in pools]
-    elif excess is not None:
+    # The counts include the groups of damaged pools, which are unknown.
+    elif excess is not None and not reported.errors:
         pools[0] = _fit_counts(pools[0], excess, own, list(kept.values()), result)
     shares = np.array([pool.compute_shares() for pool in pools])
     is_down = np.array([disks[device_id].down for device_id in in_ids])
-    raw_bytes = _heal_pools(report, pools, shares, totals, is_down, own, result)
+    raw_bytes = _heal_pools(report, reported, pools, shares, totals, is_down, own, result)
     # The simulated pool is confined to the disks of the import, which --device-class may have narrowed.
     own_shares = shares[:, own] / np.maximum(shares.sum(axis=1, keepdims=True), 1e-9)
     held_bytes = (raw_bytes[:, np.newaxis] * own_shares).sum(axis=0)
@@ -243,6 +246,20 @@ def _find_unexplained(pool: MappedPool, amounts: Floats, group_ratio: float) -> 
     return is_unexplained
 
 
+def _check_group_counts(report: Field, pools: Sequence[MappedPool], own: Ints, kept: Mapping[int, Disk]) -> None:
+    """Raise ScenarioError if the map or the report gives too many groups to a disk ``kept``, at the indexes ``own``."""
+    limit = f"at most {MAX_DISK_GROUPS:,} placement groups on an OSD"
+    counts = np.sum([pool.count_groups()[own] for pool in pools], axis=0)
+    if counts.max() > MAX_DISK_GROUPS:
+        name = list(kept.values())[int(counts.argmax())].name
+        report["osdmap"]["pools"].fail(f"their pg_num gives {name} {counts.max():,} groups: expected {limit}")
+    rows = report["num_pg_by_osd"]
+    for device_id, row in (rows.index_by("osd") if isinstance(rows.value, list) else {}).items():
+        count = row["num_acting_pg"]
+        if device_id in kept and isinstance(count.value, int | float) and count.value > MAX_DISK_GROUPS:
+            count.expected(limit)
+
+
 def _fit_counts(pool: MappedPool, excess: Ints, own: Ints, disks: Sequence[Disk], result: Imported) -> MappedPool:
     """Return the pool with upmaps that give the devices ``own`` so many more groups, and warn that they need them."""
     errors = np.abs(excess[own])
@@ -259,6 +276,7 @@ def _fit_counts(pool: MappedPool, excess: Ints, own: Ints, disks: Sequence[Disk]
 
 def _heal_pools(
     report: Field,
+    reported: ReportedMap,
     pools: Sequence[MappedPool],
     shares: Floats,
     totals: Sequence[Total],
@@ -267,12 +285,14 @@ def _heal_pools(
     result: Imported,
 ) -> Floats:
     """Return the healed bytes of the ``pools``, and account for the copies that are missing on the devices ``own``."""
-    entries = (report["pool_stats"] or report["pgmap"]["pool_stats"]).items(optional=True)
-    stats = {entry["poolid"].whole(): entry for entry in entries}
-    sources = {source["pool"].whole(): source for source in report["osdmap"]["pools"].items()}
-    profiles = report["osdmap"]["erasure_code_profiles"]
+    stats = (report["pool_stats"] or report["pgmap"]["pool_stats"]).index_by("poolid")
     absent = Field(None, report.file)
-    sizes = [read_pool_size(sources[pool.record.id], stats.get(pool.record.id, absent), profiles) for pool in pools]
+    sizes = [PoolSize(raw_bytes=0.0, missing_ratio=0.0)] * len(pools)
+    for index, pool in enumerate(pools):
+        consequence = f"The bytes of the pool {pool.record.name:.60} count for the other pools."
+        with reported.damage.tolerate(consequence) if index else nullcontext():
+            profiles = report["osdmap"]["erasure_code_profiles"]
+            sizes[index] = read_pool_size(reported.sources[pool.record.id], stats.get(pool.record.id, absent), profiles)
     raw_bytes = heal(sizes, shares, totals, is_down)
     own_bytes = raw_bytes * shares[:, own].sum(axis=1)
     if missing_bytes := float((own_bytes * [entry.missing_ratio for entry in sizes]).sum()):

@@ -28,6 +28,8 @@ _PLAIN_ROW = (
     rf"(?:osd\.\d+\s+(?P<status>up|down|destroyed|DNE)\s+(?P<reweight>{_NUMBER})(?:\s+{_NUMBER})?"
     r"|(?P<type>(?!osd\.)[a-zA-Z]\S*)\s+(?P<name>\S+))\s*"
 )
+#: A line that starts with an id, and does not end as a prompt does. Any other text, such as a prompt, ends the table.
+_BROKEN_ROW = re.compile(r"-|-?\d+(?:\s.*[^#$%>])?")
 #: Ceph's default types of buckets, from the outermost. They give the hierarchy where the indentation is lost.
 _TYPES = ("root", "region", "zone", "datacenter", "room", "pod", "pdu", "row", "rack", "chassis", "host")
 _KIB_PER_TIB = 1 << 30
@@ -54,10 +56,13 @@ def read_table(text: str, path: Path) -> Field | None:
     for number, line in lines[first:]:
         if (has_total := line.split()[:1] == ["TOTAL"]) or line.startswith("```"):
             break
-        if line.strip():
-            if not (row := pattern.fullmatch(line[:1000])):
-                raise ScenarioError(f"{path}:{number}: this row is cut off or damaged: {_REMEDY}")
+        if row := pattern.fullmatch(line[:1000]):
             rows.append((number, row))
+        elif line.strip():
+            next_line = next((later for _, later in lines[number:] if later.strip()), "")
+            if _BROKEN_ROW.fullmatch(line[:1000].strip()) or pattern.fullmatch(next_line[:1000]):
+                raise ScenarioError(f"{path}:{number}: this row is cut off or damaged: {_REMEDY}")
+            break
     _check_rows(rows, path)
     nodes = _link([row for _, row in rows])
     weights = {node["id"]: node["crush_weight"] for node in nodes}

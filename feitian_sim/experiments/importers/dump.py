@@ -7,6 +7,7 @@ import json
 import math
 import re
 import zlib
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NoReturn
@@ -81,6 +82,14 @@ class Field:
         if not isinstance(self.value, list):
             self.expected("a list")
         return [Field(item, self.file, f"{self.name}[{index}]") for index, item in enumerate(self.value)]
+
+    def index_by(self, key: str) -> dict[int, Field]:
+        """Return the objects of this list, if any, by the whole number ``key``. Those without one are left out."""
+        entries = {}
+        for entry in self.items(optional=True):
+            with suppress(ScenarioError):
+                entries[entry[key].whole()] = entry
+        return entries
 
     def text(self, default: str | None = None) -> str:
         """Return this string."""

@@ -179,9 +179,9 @@ def storage_scenario(
         min_pieces is not None
         and (min_pieces := max(scheme.data_count, min(scheme.width, min_pieces))) != preset.min_pieces
     ):
-        # Relative where possible, so that it also fits other schemes in a comparison.
+        # Relative where possible, so that it also fits other schemes in a comparison. k+N never means all pieces.
         spare = min_pieces - scheme.data_count
-        settings["min_pieces"] = None if min_pieces == scheme.width else f"k+{spare}" if spare else "k"
+        settings["min_pieces"] = min_pieces if min_pieces == scheme.width else f"k+{spare}" if spare else "k"
         result.read.append(f"A write needs {min_pieces} of {scheme.width} pieces.")
     if scheme.is_code and (unit_bytes := usage.stripe_bytes // scheme.data_count):
         if unit_bytes != preset.coding.stripe_unit:
