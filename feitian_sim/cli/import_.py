@@ -13,6 +13,7 @@ from feitian_sim.cli.progress import progress_listener, showing_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
+    from feitian_sim.pangu.redundancy import Redundancy
 
 #: A first question about an imported storage cluster: what if its disks were larger?
 _WHAT_IF = "--vary cluster.machine.disk.capacity=today,24TB"
@@ -41,19 +42,52 @@ def _output_options(command: Callable[..., None]) -> Callable[..., None]:
     )(command)
 
 
+def _parse_redundancy(_context: click.Context, _option: click.Parameter, name: str | None) -> Redundancy | None:
+    from feitian_sim.pangu.redundancy import redundancy_from
+
+    try:
+        return None if name is None else redundancy_from(name)
+    except ValueError as error:
+        # Only a scenario can name a code of the user's own.
+        raise click.BadParameter(str(error).partition(", or {kind")[0]) from None
+
+
+_redundancy_option = click.option(
+    "--redundancy",
+    metavar="SCHEME",
+    callback=_parse_redundancy,
+    help="The redundancy of the data in a dump without pools, such as replicas-2 or rs-4-2; default: replicas-3.",
+)
+
+
 @import_command.command("ceph")
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
 @click.option("--pool", metavar="NAME", help="The pool whose layout is kept; default: the one that stores the most.")
 @click.option("--device-class", metavar="CLASS", help="Keep the disks of this class; default: those that the pool uses.")
 @click.option("--data", metavar="SIZE", help="The data without redundancy, such as 100TB; default: that of the dump.")
+@_redundancy_option
+@click.option(
+    "--failure-domain",
+    metavar="TYPE",
+    help="What holds at most one replica or piece in a dump without pools: osd, host, or another type of bucket in the "
+    "tree, such as rack; default: host.",
+)
 @_output_options
 def ceph_command(
-    files: tuple[Path, ...], pool: str | None, device_class: str | None, data: str | None, output: Path, force: bool
+    files: tuple[Path, ...],
+    pool: str | None,
+    device_class: str | None,
+    data: str | None,
+    redundancy: Redundancy | None,
+    failure_domain: str | None,
+    output: Path,
+    force: bool,
 ) -> None:
     """Import `ceph report`, `ceph osd df tree` (text or JSON), or both.
 
     A report gives the CRUSH map and the pools, which are written to a map file; a tree gives the size and fill of each
-    disk. `ceph osd tree` has only weights, so state its data with --data.
+    disk. `ceph osd tree` has only weights, so state its data with --data. A tree has no pools, so state its rule with
+    --redundancy and --failure-domain.
     """
     from feitian_sim.experiments.importers.ceph import import_ceph
     from feitian_sim.kernel.units import parse_size
@@ -65,7 +99,9 @@ def ceph_command(
     if data_bytes == 0:
         raise click.BadParameter("expected a size above 0, such as 100TB", param_hint="--data")
     with showing_step("reading the dump"):
-        imported = import_ceph(files, pool, device_class, data_bytes)
+        imported = import_ceph(
+            files, pool, device_class, data_bytes, redundancy=redundancy, failure_domain=failure_domain
+        )
     _write(imported, output, force, "assess", _WHAT_IF)
 
 
@@ -74,13 +110,27 @@ def ceph_command(
 @click.option(
     "--disks", type=click.IntRange(1, 1000), help="Disks in each datanode; default: one for each 4 TB, up to 12."
 )
+@_redundancy_option
+@click.option(
+    "--failure-domain",
+    metavar="TYPE",
+    help="What holds at most one replica or piece: host, rack or zone; default: as in HDFS, replicas on at least two "
+    "racks, and the pieces of a code on as many racks as possible.",
+)
 @_output_options
-def hdfs_command(files: tuple[Path, ...], disks: int | None, output: Path, force: bool) -> None:
+def hdfs_command(
+    files: tuple[Path, ...],
+    disks: int | None,
+    redundancy: Redundancy | None,
+    failure_domain: str | None,
+    output: Path,
+    force: bool,
+) -> None:
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
     from feitian_sim.experiments.importers.hdfs import import_hdfs
 
     with showing_step("reading the dump"):
-        imported = import_hdfs(files, disks)
+        imported = import_hdfs(files, disks, redundancy=redundancy, failure_domain=failure_domain)
     _write(imported, output, force, "assess", _WHAT_IF)
 
 

@@ -498,6 +498,15 @@ class ClusterConfig(StrictModel):
         if self.initial_fill is not None:
             self._listed = ListedMachines(tuple(replace(row, fill=None, disk_fills=()) for row in self.listed_rows))
 
+    def with_even_fill(self) -> ClusterConfig:
+        """Return the cluster with the mean of the listed fills on every disk; itself if they are equal or not listed."""
+        if len({fill for row in self.listed_rows for fill in row.disk_fills or (row.fill or 0.0,)}) <= 1:
+            return self
+        mean_fill = sum(self.initial_used_bytes or ()) / self.capacity_bytes
+        even = self.model_copy()
+        even._listed = ListedMachines(tuple(replace(row, fill=mean_fill, disk_fills=()) for row in self.listed_rows))
+        return even
+
     @property
     def listed_used_bytes(self) -> int:
         """The raw bytes in use by the machine list as it is written, whatever is changed in its hardware."""

@@ -12,6 +12,7 @@ from feitian_sim.experiments.answer.answer import answer_of
 from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.experiments.importers.hdfs import import_hdfs
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.scenario import build, load
 from tests.support.paths import TEST_DATA
 
@@ -33,9 +34,9 @@ ID WEIGHT  REWEIGHT SIZE  USE   AVAIL %USE  VAR  TYPE NAME
 """
 
 
-def import_text(text: str, folder: Path):
+def import_text(text: str, folder: Path, **options):
     (path := folder / "tree.txt").write_text(text, encoding="utf-8")
-    return import_ceph([path])
+    return import_ceph([path], **options)
 
 
 def load_imported(imported, folder: Path):
@@ -56,8 +57,7 @@ def test_a_pasted_table_gives_the_cluster_of_its_json(text: str, tmp_path: Path)
 
 
 def test_the_table_of_an_old_release_with_its_own_bucket_type(tmp_path: Path):
-    """Its two hosts get two replicas."""
-    scenario = load_imported(import_text(OLD_TABLE, tmp_path), tmp_path)
+    scenario = load_imported(import_text(OLD_TABLE, tmp_path, redundancy=Replication(2)), tmp_path)
     assert scenario.cluster.capacity_bytes == pytest.approx(2 * 931 * 2**30, rel=1e-3)
     assert scenario.pangu.dataset.bytes == pytest.approx(931 * 2**30 / 2, rel=1e-3)
 

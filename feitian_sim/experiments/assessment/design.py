@@ -73,6 +73,21 @@ class Design:
         """The losses of single units on :attr:`runs`, each of which is simulated once."""
         return UnitLosses(self.runs, self.loaded.scenario.cluster, self.config, self.notify)
 
+    def forget_listed_fills(self) -> Design:
+        """Return the design whose fills decide the capacity: with even ones, if the listed fills are only history.
+
+        They are under a policy that chooses servers for each chunk, since it passes over full ones until the others have
+        caught up. A hash or a fixed group keeps giving a full disk its share, so such a design is returned as it is.
+        """
+        scenario = self.loaded.scenario
+        policy = self.loaded.create_policy("pangu.placement")
+        if policy.has_fixed_groups or policy.computes:
+            return self
+        cluster = scenario.cluster.with_even_fill()
+        if cluster is scenario.cluster:
+            return self
+        return replace(self, loaded=replace(self.loaded, scenario=scenario.model_copy(update={"cluster": cluster})))
+
     def resize(self, data_bytes: int) -> Design:
         """Return the same design with this much user data. It is placed again, unless it was the last one asked for.
 

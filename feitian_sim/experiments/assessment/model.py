@@ -146,6 +146,8 @@ class Room:
     copy_limit: float = 1.0
     #: Whether it is that of an import once its unfinished backfill has ended.
     counts_backfill: bool = False
+    #: Whether the listed fills are uneven, and the capacity is that after the policy has evened them out.
+    counts_even_fill: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -2,7 +2,8 @@
 
 The losses are simulated with today's data. Fill is not proportional to data where a policy passes over full servers, a
 rebalancer keeps a band, or few chunks scatter by chance. So the data is placed again at the estimated size, and the
-losses are repeated, until the fullest disk is at the limit.
+losses are repeated, until the fullest disk is at the limit. Listed fills count only if the policy would keep them as the
+data grows (:meth:`.Design.forget_listed_fills`).
 """
 
 from __future__ import annotations
@@ -143,14 +144,15 @@ def measure_room(design: Design, assumptions: Assumptions) -> Room | Missing:
     if reason := design.unbatched_reason:
         return Missing(reason)
     limit = min(assumptions.fill_limit, design.config.full_at.copies)
-    trial, capacity_bytes = _search(design, None, limit, _try_all(design, None))
+    growing = design.forget_listed_fills()
+    trial, capacity_bytes = _search(growing, None, limit, _try_all(growing, None))
     if not capacity_bytes:
         return Missing("no amount of data keeps every disk below the fill limit")
     usable_bytes = capacity_bytes
     rebuilt_level = None
     failure = None
     for level in _list_fallback_levels(design, assumptions.reserved_level):
-        reserving, reserving_bytes = _reserve(design, level, limit)
+        reserving, reserving_bytes = _reserve(growing, level, limit)
         if reserving.outcome is RepairOutcome.REPAIRED:
             trial = reserving
             # Each of the two searches has its own tolerance.
@@ -177,6 +179,7 @@ def measure_room(design: Design, assumptions: Assumptions) -> Room | Missing:
         counts_rebalancer=trial.fullest.is_rebalanced,
         copy_limit=design.config.full_at.copies,
         counts_backfill=fills.is_backfilling,
+        counts_even_fill=growing is not design,
     )
 
 
@@ -323,6 +326,8 @@ def describe_limit(room: Room | Missing, assumptions: Assumptions) -> str:
     cause = "without any loss" if loss is None else f"when {loss.level.replace('_', ' ')} {loss.unit} is rebuilt"
     if room.counts_rebalancer or room.counts_backfill:
         cause += f", after the {'rebalancer' if room.counts_rebalancer else 'backfill'} has finished"
+    elif room.counts_even_fill:
+        cause += ", after the emptier machines have caught up"
     limit = min(assumptions.fill_limit, room.copy_limit)
     clause = f"disk {room.limiting_disk} reaches {100 * limit:g} % {cause}"
     return clause if room.failure is None else f"{room.failure.reason}; {clause}"

@@ -41,7 +41,16 @@ from feitian_sim.experiments.importers.crush_rule import (
 )
 from feitian_sim.experiments.importers.dump import Field, read_json, read_text
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import MAX_FILL, Host, Usage, size, some, storage_scenario
+from feitian_sim.experiments.importers.layout import (
+    MAX_FILL,
+    Host,
+    Shortage,
+    Usage,
+    describe_assumed_rule,
+    size,
+    some,
+    storage_scenario,
+)
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size, parse_size
@@ -73,15 +82,27 @@ class _Sum(NamedTuple):
 
 
 def import_ceph(
-    paths: Sequence[Path], pool: str | None = None, device_class: str | None = None, data_bytes: int | None = None
+    paths: Sequence[Path],
+    pool: str | None = None,
+    device_class: str | None = None,
+    data_bytes: int | None = None,
+    *,
+    redundancy: Redundancy | None = None,
+    failure_domain: str | None = None,
 ) -> Imported:
     """Import a report, a tree, or one of each; the tree then gives the size and fill of each disk.
 
     ``pool`` is a name or id; by default the pool that stores the most. ``device_class`` keeps the disks of one class,
-    and chooses among the pools that use it. ``data_bytes``, without redundancy, replaces the data of the dump. Raises
-    ScenarioError.
+    and chooses among the pools that use it. ``data_bytes``, without redundancy, replaces the data of the dump.
+    ``redundancy`` and ``failure_domain``, a type of bucket or ``osd``, are the rule of a tree. Raises ScenarioError.
     """
     report, tree = _documents(paths)
+    if report and (redundancy or failure_domain is not None):
+        option = "--redundancy" if redundancy else "--failure-domain"
+        raise ScenarioError(
+            f"{option}: {report.file} states the rule of each pool: leave the option out, and choose a pool with --pool. "
+            "To try another rule, give `feitian assess` --vary pangu.redundancy or --vary pangu.spread"
+        )
     result = Imported("A Ceph cluster, imported by `feitian import ceph`. This simulates Pangu on its hardware with its "
                       "layout, not Ceph's own protocols.")  # fmt: skip
     damage = Damage()
@@ -102,8 +123,12 @@ def import_ceph(
     elif pool is not None:
         raise ScenarioError(f"--pool: {paths[0]} has no pools: add the output of `ceph report`")
     else:
-        scheme, takes = Replication(3), [_default_take(buckets, disks, device_class)]
-        result.assumed.append(f"A tree has no pools, so this is Ceph's default: 3 replicas; {takes[0]}.")
+        scheme = redundancy or Replication(3)
+        takes = [_create_take(buckets, disks, device_class, scheme, failure_domain)]
+        _account_for_rule(takes[0], buckets, disks, redundancy, failure_domain, result)
+    if _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report)) and reported_tree:
+        reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
+        reported = ReportedMap(report, reported_tree, reweights)
     located = _located(takes, buckets, disks, device_class)
     if not located:
         raise ScenarioError(f"{paths[0]}: no OSD with a size and a weight is in the rule '{some(map(str, takes))}'")
@@ -111,19 +136,20 @@ def import_ceph(
     _account_for_disks(disks, located, buckets, result)
     members, spread, machine_type = _hosts(located, disks, takes, scheme.width, result)
     kept = {number: disks[number] for numbers in members.values() for number in numbers}
-    _account_for_fills(list(kept.values()), result)
+    _account_for_fills([disk for disk in kept.values() if not disk.is_restored] or list(kept.values()), result)
     if reported is not None:
         layout = lay_out_report(report, reported, pool_id, disks, kept, _list_totals(disks, kept, sums), result)
     else:
-        if len({host.zone for host in members}) > 1:
-            result.assumed.append("Replicas are not spread over zones. If your rule does that, add zone to pangu.spread.")
+        if len({host.zone for host in members}) > 1 and "zone" not in spread:
+            result.assumed.append("The data is not spread over zones. If your rule does that, state --failure-domain.")
         records, root = _list_records(buckets, disks, takes[0])
         _add_missing_copies(records, disks, kept, result)
         is_tree_usable = all(machine_type in location for location in located.values())
-        layout = lay_out_tree(
-            records, root, machine_type if is_tree_usable else "osd", min(3, len(members)), kept, result
-        )
-    used = _scale_data(layout, kept, scheme if report else Replication(layout.pools[0].width), data_bytes, result)
+        domain = failure_domain or "host"
+        if domain == "host":
+            domain = machine_type if is_tree_usable else "osd"
+        layout = lay_out_tree(records, root, domain, scheme, kept, result)
+    used = _scale_data(layout, kept, scheme, data_bytes, result)
     hosts = [_describe_host(host, numbers, disks, used) for host, numbers in members.items()]
     if mixed := [host.name for host, numbers in members.items() if len({disks[n].solid_state for n in numbers}) > 1]:
         result.assumed.append(f"Hosts with hard and solid-state disks have only their commonest medium: {some(mixed)}.")
@@ -139,7 +165,7 @@ def import_ceph(
         pangu["full_at"] = full_at
         result.comments["pangu.full_at"] = "The report's backfillfull_ratio and full_ratio."
     design = Design(
-        redundancy=scheme.name if report else pangu["redundancy"],
+        redundancy=scheme.name,
         spread=spread if report or is_tree_usable else None,
         balancer=layout.has_balancer and layout.is_balanced,
         data_bytes=parse_size(pangu["dataset"]["bytes"]),
@@ -536,11 +562,12 @@ def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, 
     in_use = {number: disk for number, disk in disks.items() if disk.is_in}
     if sums:
         is_down = np.array([disk.down for disk in in_use.values()])
+        is_restored = np.array([disk.is_restored for disk in in_use.values()])
         return [
             Total(
                 devices=np.array([name in ("", disk.device_class) for disk in in_use.values()]),
                 used_bytes=own.used_bytes,
-                silent=is_down & (not own.has_down),
+                silent=is_restored | (is_down & (not own.has_down)),
             )
             for name, own in sums.items()
         ]
@@ -668,15 +695,126 @@ def _located(
     }
 
 
-def _default_take(buckets: dict[int, _Bucket], disks: dict[int, Disk], device_class: str | None) -> Take:
-    """Return Ceph's default rule for the root and the class with the most capacity."""
+def _create_take(
+    buckets: dict[int, _Bucket], disks: dict[int, Disk], device_class: str | None, scheme: Redundancy, domain: str | None
+) -> Take:
+    """Return the rule of a tree: on the root with the most capacity, with each piece in another ``domain`` or host.
+
+    Like Ceph's default rule, it takes every class unless one is stated. Raises ScenarioError for an unknown domain.
+    """
     children = {child for bucket in buckets.values() for child in bucket.children}
-    capacity: dict[tuple[str, str], float] = {}
-    for root in (bucket.name for number, bucket in buckets.items() if number not in children):
-        for number in _located([Take(root, "")], buckets, disks, device_class):
-            key = root, disks[number].device_class
-            capacity[key] = capacity.get(key, 0) + disks[number].capacity
-    return Take(*max(capacity, key=capacity.__getitem__, default=("default", "")), [("host", 3)], 3)
+    roots = [bucket.name for number, bucket in buckets.items() if number not in children]
+    located = {root: _located([Take(root, "")], buckets, disks, device_class) for root in roots}
+    root = max(roots, key=lambda name: sum(disks[number].capacity for number in located[name]), default="default")
+    if domain not in (None, "osd", "host") and (locations := located.get(root)):
+        kinds = [kind for kind in reversed(type_order(list(locations.values()))) if kind not in ("host", "root")]
+        if domain not in kinds:
+            known = ", ".join(f"{kind:.60}" for kind in ("osd", "host", *kinds))
+            raise ScenarioError(f"--failure-domain: the tree has no failure domain {domain!r}: expected one of {known}")
+        if outside := [disks[number].name for number, location in locations.items() if domain not in location]:
+            raise ScenarioError(
+                f"--failure-domain: no {domain} contains {some(outside)}: choose a type of bucket that has all OSDs"
+            )
+    return Take(root, device_class or "", [(domain or "host", scheme.width)], scheme.width)
+
+
+def _account_for_rule(
+    take: Take,
+    buckets: dict[int, _Bucket],
+    disks: dict[int, Disk],
+    redundancy: Redundancy | None,
+    failure_domain: str | None,
+    result: Imported,
+) -> None:
+    """State the rule of a tree, and open with the parts of it that the options do not give."""
+    name = (redundancy or Replication(take.pieces)).name
+    rule = f"{name} on distinct {failure_domain or 'host'}s"
+    result.opening += describe_assumed_rule(rule, has_redundancy=bool(redundancy), has_domain=bool(failure_domain))
+    (result.read if redundancy and failure_domain else result.assumed).append(f"One pool: {name}. Rule: {take}.")
+    classes = sorted({disks[number].device_class for number in _located([take], buckets, disks, None)})
+    if len(classes) > 1:
+        result.opening += (
+            f"Like Ceph's default rule, the import takes every device class ({some(classes)}). If your rule takes one "
+            "class, state it with --device-class.",
+        )
+
+
+def _restore_domains(
+    takes: Sequence[Take],
+    buckets: dict[int, _Bucket],
+    disks: dict[int, Disk],
+    scheme: Redundancy,
+    result: Imported,
+    *,
+    has_pools: bool,
+) -> bool:
+    """If the rule has too few failure domains, put those that are out back in, and open with that. Return whether so.
+
+    Raises ScenarioError if even those are too few.
+    """
+    if not _located(takes, buckets, disks, None):
+        return False
+    remedy = (
+        "choose another pool with --pool" if has_pools else "state the real rule with --redundancy and --failure-domain"
+    )
+    for take in takes:
+        shortage, in_disks, out_disks = _find_shortage(take, buckets, disks, scheme)
+        if shortage.in_count >= shortage.needed_count:
+            continue
+        shortage.check_restorable(remedy)
+        result.opening = (shortage.describe(), *result.opening)
+        # An OSD that is out lists no size, and a report's sizes are scaled.
+        in_weight = sum(disk.weight for disk in in_disks)
+        bytes_per_weight = sum(disk.capacity for disk in in_disks) / in_weight if in_weight else _TIB
+        out_weight = sum(disk.weight for disk in out_disks)
+        for disk in out_disks:
+            disk.capacity = disk.capacity or disk.weight * bytes_per_weight
+            disk.reweight = disk.reweight or 1.0
+            disk.unused = ""
+            disk.is_restored = True
+            if has_pools:
+                # The report counts the missing copies of each pool.
+                disk.used = None
+            elif disk.used is not None:
+                share = shortage.missing_ratio * disk.weight / out_weight
+                disk.used = share * sum(other.used or 0 for other in in_disks)
+                disk.groups = round(share * sum(other.groups for other in in_disks))
+        result.assumed.append(f"Restored OSDs receive the missing copies: {some(disk.name for disk in out_disks)}.")
+    return any(disk.is_restored for disk in disks.values())
+
+
+def _find_shortage(
+    take: Take, buckets: dict[int, _Bucket], disks: dict[int, Disk], scheme: Redundancy
+) -> tuple[Shortage, list[Disk], list[Disk]]:
+    """Count the domains of the first choice of ``take``. Also return its OSDs that are in, and those of domains out."""
+    located = {
+        number: location
+        for number, location in _below(buckets, take.bucket)
+        if (disk := disks.get(number)) and disk.weight * UNIT_WEIGHT >= 1 and take.device_class in ("", disk.device_class)
+    }
+    (kind, _), *inner = take.choices or [("osd", 1)]
+    pieces_per_domain = max(1, math.prod(count for _, count in inner))
+    if located and (kind == "host" or (kind == "osd" and not scheme.is_code)):
+        # The simulator keeps replicas on distinct hosts under any rule.
+        kind = _find_machine_type(type_order(list(located.values())))
+    domains: dict[str, list[Disk]] = {}
+    for number, location in located.items():
+        domains.setdefault(location.get(kind, disks[number].name), []).append(disks[number])
+    out = {name: members for name, members in domains.items() if all(disk.unused for disk in members)}
+    shortage = Shortage(
+        scheme=scheme,
+        kind=kind,
+        needed_count=math.ceil(take.pieces / pieces_per_domain),
+        in_count=len(domains) - len(out),
+        out_names=tuple(sorted(out)),
+    )
+    in_disks = [disks[number] for number in located if not disks[number].unused]
+    return shortage, in_disks, [disk for members in out.values() for disk in members]
+
+
+def _find_machine_type(order: Sequence[str]) -> str:
+    """A map may have its own name for the type of a machine, or have disks directly in a rack or root."""
+    return "host" if "host" in order or order[-1] in (*SITES, *GROUPS, "root") else order[-1]
 
 
 def _totals(disks: Sequence[Disk], key: Callable[[Disk], str]) -> dict[str, str]:
@@ -692,7 +830,7 @@ def _account_for_disks(
 ) -> None:
     kept = [disks[number] for number in located]
     result.read += [f"OSDs of class {name}: {text}." for name, text in _totals(kept, lambda d: d.device_class).items()]
-    if down := [disk.name for disk in kept if disk.down]:
+    if down := [disk.name for disk in kept if disk.down and not disk.is_restored]:
         result.assumed.append(f"OSDs that are down but in return: {some(down)}.")
     others = [disk for number, disk in disks.items() if number not in located]
     reasons = _totals(others, lambda disk: disk.unused or f"of class {disk.device_class} and outside this rule or class")
@@ -715,8 +853,7 @@ def _hosts(
 ) -> tuple[dict[Host, list[int]], dict[str, int], str]:
     """Return the OSDs of each machine, the rule's limits for zones, racks and machines, and the type of a machine."""
     order = type_order(list(located.values()))
-    # A map may have its own name for the type of a machine, or have disks directly in a rack or root.
-    machine = "host" if "host" in order or order[-1] in (*SITES, *GROUPS, "root") else order[-1]
+    machine = _find_machine_type(order)
     if machine not in order:
         order.append(machine)
     if unknown := [kind for take in takes for kind, _ in take.choices if kind not in (*order, "osd", "host")]:

@@ -17,15 +17,19 @@ from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.experiments.importers.layout import size, some
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.crush.algorithm import Floats, Ints, Mask
-from feitian_sim.pangu.crush.crush_map import DEVICE, CrushMap
+from feitian_sim.pangu.crush.crush_map import CrushMap, Step
 from feitian_sim.pangu.crush.map_file import MAX_GROUPS, BucketRecord, PoolRecord, list_buckets
+from feitian_sim.pangu.placement.crush_generator import Choice, create_rule
 from feitian_sim.pangu.placement.initial_fill import keep_fullest
+from feitian_sim.pangu.redundancy import Redundancy
 
 UNKNOWN_SIZE = "of unknown size"
 #: The first release whose balancer is on by default.
 _OCTOPUS = 15
 #: The groups on an OSD if a dump does not say. Source: Ceph, ``mon_target_pg_per_osd``.
 _GROUPS_PER_DISK = 100
+#: Source: Ceph, ``set_choose_tries`` in the rule that it creates for an erasure code.
+_CODE_TRIES = 100
 #: Near-ties that the computed logarithm decides differently change the groups of an OSD by at most so many.
 _MAX_COUNT_ERROR = 2
 #: Hashing leaves a disk so many standard deviations from its share about once in 100,000 disks.
@@ -52,6 +56,8 @@ class Disk:
     #: The placement groups that a tree lists for it.
     groups: int = 0
     has_log_on_ssd: bool = False
+    #: Whether it is out in the dump, and in the scenario only because the rule needs its failure domain.
+    is_restored: bool = False
 
     @property
     def is_in(self) -> bool:
@@ -95,7 +101,7 @@ def lay_out_report(
     used_ids = [pool.record.id for pool, is_used in zip(pools, are_used, strict=True) if is_used]
     unsupported = sorted({feature for used_id in used_ids for feature in reported.unsupported[used_id]})
     _check_group_counts(report, pools, own, kept)
-    excess = reported.compare_counts(pools, {number for number, disk in disks.items() if disk.down})
+    excess = reported.compare_counts(pools, {number for number, disk in disks.items() if disk.down or disk.is_restored})
     is_confirmed = excess is not None and int(np.abs(excess[own]).max()) <= _MAX_COUNT_ERROR
     is_real = is_confirmed or (not unsupported and (excess is not None or bool(report["osdmap"]["pg_upmap_items"])))
     has_balancer, reason = _infer_balancer(report, [reported.pools[used_id] for used_id in used_ids])
@@ -111,7 +117,7 @@ def lay_out_report(
     elif excess is not None and not reported.errors:
         pools[0] = _fit_counts(pools[0], excess, own, list(kept.values()), result)
     shares = np.array([pool.compute_shares() for pool in pools])
-    is_down = np.array([disks[device_id].down for device_id in in_ids])
+    is_down = np.array([disks[device_id].down or disks[device_id].is_restored for device_id in in_ids])
     raw_bytes = _heal_pools(report, reported, pools, shares, totals, is_down, own, result)
     # The simulated pool is confined to the disks of the import, which --device-class may have narrowed.
     own_shares = shares[:, own] / np.maximum(shares.sum(axis=1, keepdims=True), 1e-9)
@@ -144,23 +150,32 @@ def lay_out_report(
 
 
 def lay_out_tree(
-    buckets: Mapping[int, BucketRecord], root: int, domain: str, width: int, kept: Mapping[int, Disk], result: Imported
+    buckets: Mapping[int, BucketRecord],
+    root: int,
+    domain: str,
+    scheme: Redundancy,
+    kept: Mapping[int, Disk],
+    result: Imported,
 ) -> Layout:
-    """Return the layout of one pool of ``width`` replicas in buckets of the type ``domain``, and account for it."""
+    """Return the layout of one pool with each piece in another bucket of the type ``domain``, and account for it."""
+    width = scheme.width
     disks = list(kept.values())
     if pieces := sum(disk.groups for disk in disks):
-        groups = min(MAX_GROUPS, max(1, round(pieces / 3)))
+        groups = min(MAX_GROUPS, max(1, round(pieces / width)))
         result.read.append(f"Placement groups: {groups:,}, from the {pieces:,} that the OSDs hold.")
     else:
         groups = min(MAX_GROUPS, 1 << round(math.log2(_GROUPS_PER_DISK * len(disks) / width)))
         result.assumed.append(f"Placement groups: {groups:,}, about {_GROUPS_PER_DISK} on each OSD.")
+    rule = [Step("take", root), Step("chooseleaf_firstn", 0, domain), Step("emit")]
+    if scheme.is_code:
+        rule = list(create_rule([Choice(domain, width)], is_code=True, tries=_CODE_TRIES, root=root))
     record = PoolRecord(
         id=1,
         name="all",
         width=width,
         groups=groups,
         placed_groups=groups,
-        rule=[("take", root, DEVICE), ("chooseleaf_firstn", 0, domain), ("emit", 0, DEVICE)],
+        rule=[*rule],
         raw_bytes=sum(disk.used or 0 for disk in disks),
     )
     reweights = {number: disk.reweight for number, disk in kept.items()}

@@ -10,10 +10,19 @@ from pathlib import Path
 
 from feitian_sim.experiments.importers.dump import Field, read_text
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import MAX_FILL, Host, Usage, size, some, storage_scenario
+from feitian_sim.experiments.importers.layout import (
+    MAX_FILL,
+    Host,
+    Shortage,
+    Usage,
+    describe_assumed_rule,
+    size,
+    some,
+    storage_scenario,
+)
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import format_size
-from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.pangu.redundancy import Redundancy, Replication
 
 _SECTION = re.compile(r"([A-Za-z ]{1,30}) datanodes(?: \((\d{1,9})\))?:", re.IGNORECASE)
 _TOTALS = re.compile(r"Datanodes available: \d+ \((\d{1,9}) total")
@@ -22,10 +31,11 @@ _DEFAULT_RACK = "/default-rack"
 #: The defaults of ``dfs.replication`` and ``dfs.blocksize``.
 _REPLICAS = 3
 _BLOCK_BYTES = 128 << 20
+_DOMAINS = ("host", "rack", "zone")
 _UNDER_REPLICATED = "Under replicated blocks"
 
 
-@dataclass
+@dataclass(eq=False)
 class _Block:
     """The lines about one datanode, or the summary above them."""
 
@@ -47,6 +57,18 @@ class _Block:
         return self.values.get("Hostname") or address.rpartition(":")[0] or address
 
     @property
+    def place(self) -> tuple[str, str]:
+        """The zone, which is empty if the path of the rack has one part, and the rack."""
+        zone, _, rack = self["Rack"].text(_DEFAULT_RACK).strip("/").partition("/")
+        return (zone, rack.replace("/", "-")) if rack else ("", zone)
+
+    def find_domain(self, kind: str) -> str:
+        """Return a name for its host, rack or zone that no other has."""
+        if kind == "host":
+            return f"{self.name} ({self.values['Name'].split(' (')[0]})"
+        return self["Rack"].text(_DEFAULT_RACK) if kind == "rack" else self.place[0]
+
+    @property
     def available_bytes(self) -> int:
         """The space that HDFS uses or could use."""
         capacity_bytes = self.bytes("Configured Capacity")
@@ -64,8 +86,20 @@ class _Block:
         return "dead" if self.section == "dead" or not self.bytes("Configured Capacity") else ""
 
 
-def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
-    """Import the datanodes that are in service, each with ``disks`` disks. Raises ScenarioError."""
+def import_hdfs(
+    paths: Sequence[Path],
+    disks: int | None = None,
+    *,
+    redundancy: Redundancy | None = None,
+    failure_domain: str | None = None,
+) -> Imported:
+    """Import the datanodes that are in service, each with ``disks`` disks. Raises ScenarioError.
+
+    ``failure_domain`` is the host, rack or zone that has at most one piece; by default, HDFS's own placement applies.
+    """
+    if failure_domain not in (None, *_DOMAINS):
+        raise ScenarioError(f"--failure-domain: expected one of {', '.join(_DOMAINS)}; found {failure_domain!r}")
+    scheme = redundancy or Replication(_REPLICAS)
     result = Imported(
         "An HDFS cluster, imported by `feitian import hdfs`. This simulates Pangu on its hardware with its layout, not "
         "HDFS's own protocols."
@@ -85,47 +119,59 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
     live = states.pop("", [])
     if not live:
         raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
-    result.coverage = f"The import covers all disks of {len(live):,} of the {len(nodes):,} datanodes in the dump."
-    if states:
-        result.coverage += f" Left out: {some(f'{len(group):,} ({state})' for state, group in states.items())}."
-    for state, group in states.items():
+    restored = _restore_domains(result, live, states, scheme, failure_domain or "host")
+    left_out = {state: [node for node in group if node not in restored] for state, group in states.items()}
+    left_out = {state: group for state, group in left_out.items() if group}
+    kept_count = len(live) + len(restored)
+    result.coverage = f"The import covers all disks of {kept_count:,} of the {len(nodes):,} datanodes in the dump."
+    if left_out:
+        result.coverage += f" Left out: {some(f'{len(group):,} ({state})' for state, group in left_out.items())}."
+    for state, group in left_out.items():
         total = size(sum(node.bytes("Configured Capacity") for node in group))
         result.ignored.append(f"Datanodes in the state '{state}', with {total}: {some(node.name for node in group)}.")
     if other := sum(node.bytes("Configured Capacity") - node.available_bytes for node in live):
         result.read.append(f"Non DFS Used and reserved space, {size(other)}: the disks are smaller by that.")
-    result.ignored.append("Erasure coding policies, storage types, upgrade domains and caches.")
+    result.ignored.append("The redundancy of single files, storage types, upgrade domains and caches.")
     # Since Hadoop 3.1.
     replicas = sum(node["Num of Blocks"].whole(0) for node in live)
     usage = Usage(
         -(-sum(node.bytes("DFS Used") for node in live if node["Num of Blocks"]) // replicas) if replicas else 0
     )
     racked = any(node["Rack"].text(_DEFAULT_RACK) != _DEFAULT_RACK for node in live)
-    hosts = []
-    for node in live:
-        capacity, used = node.bytes("Configured Capacity"), node.bytes("DFS Used")
-        zone, _, rack = node["Rack"].text(_DEFAULT_RACK).strip("/").partition("/")
-        zone, rack = (zone, rack.replace("/", "-")) if rack else ("", zone)
-        count = disks or min(12, max(1, round(capacity / 4e12)))
-        hosts.append(Host(node.name, zone, rack if racked else "", count, node.available_bytes, used))
-    # With fewer nodes, the scenario has fewer replicas, and none is missing.
-    if len(live) >= _REPLICAS:
-        missing_bytes = _estimate_missing_bytes(result, summaries, live, states, usage.object_bytes)
+
+    def create_host(node: _Block, used_bytes: int) -> Host:
+        # A dead node may be listed without a capacity.
+        sized = node if node.bytes("Configured Capacity") else max(live, key=lambda other: other.available_bytes)
+        count = disks or min(12, max(1, round(sized.bytes("Configured Capacity") / 4e12)))
+        available_bytes = sized.bytes("Configured Capacity") if sized.state else sized.available_bytes
+        zone, rack = node.place
+        return Host(node.name, zone, rack if racked else "", count, available_bytes, used_bytes)
+
+    hosts = [create_host(node, node.bytes("DFS Used")) for node in live]
+    if len(live) < scheme.width:
+        # Each node has one piece of all data.
+        missing_bytes = round(sum(host.used for host in hosts) * (scheme.width / len(live) - 1))
+    else:
+        missing_bytes = _estimate_missing_bytes(result, summaries, live, states, usage.object_bytes, scheme)
+    if restored:
+        hosts += _heal(result, [create_host(node, 0) for node in restored], missing_bytes)
+    else:
         hosts = _heal(result, hosts, missing_bytes)
     if disks is None:
         result.assumed.append(
             "A datanode has one hard disk for each 4 TB, from 1 to 12. State their number with --disks."
         )
-    several = len({(host.zone, host.rack) for host in hosts}) > 1
-    result.assumed.append(
-        "The report has no replication factor, so this is HDFS's default: 3 replicas "
-        + ("on at least two racks." if several else "on any machines.")
-    )
-    placement, spread = ("hdfs", {"rack": 2}) if several else ("rack-spread", {"machine": 1})
-    storage_scenario(result, "hdfs", hosts, Replication(_REPLICAS), placement, spread, usage=usage)
+    has_racks = len({(host.zone, host.rack) for host in hosts}) > 1
+    spread, where = _choose_spread(scheme, failure_domain, has_racks=has_racks)
+    rule = f"{scheme.name} {where}"
+    result.opening += describe_assumed_rule(rule, has_redundancy=bool(redundancy), has_domain=bool(failure_domain))
+    (result.read if redundancy and failure_domain else result.assumed).append(f"All data has one rule: {rule}.")
+    placement = "hdfs" if has_racks else "rack-spread"
+    storage_scenario(result, "hdfs", hosts, scheme, placement, spread, usage=usage)
     pangu = result.scenario["pangu"]
     if "bytes" not in pangu["dataset"]:
         raw_bytes = sum(min(host.used, MAX_FILL * host.capacity) for host in hosts)
-        pangu["dataset"]["bytes"] = format_size(round(raw_bytes / min(_REPLICAS, len(hosts))))
+        pangu["dataset"]["bytes"] = format_size(round(raw_bytes * scheme.data_count / scheme.width))
         design = {"kind": placement, "redundancy": pangu["redundancy"], "spread": copy(pangu.get("spread"))}
         pangu["dataset"]["filled_by"] = design
         result.comments["pangu.dataset"] = (
@@ -134,12 +180,56 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
     return result
 
 
+def _choose_spread(scheme: Redundancy, failure_domain: str | None, *, has_racks: bool) -> tuple[dict[str, int], str]:
+    """Return the limits of ``pangu.spread``, which are empty for the policy's own, and a phrase for them."""
+    if failure_domain in ("rack", "zone"):
+        return {failure_domain: 1}, f"on distinct {failure_domain}s"
+    if failure_domain == "host" or not has_racks or scheme.width == 1:
+        return {"machine": 1}, "on distinct hosts"
+    if scheme.is_code:
+        return {}, "on as many racks as possible"
+    return {"rack": scheme.width - 1} if scheme.width <= _REPLICAS else {}, "on at least two racks"
+
+
+def _restore_domains(
+    result: Imported, live: Sequence[_Block], others: Mapping[str, Sequence[_Block]], scheme: Redundancy, kind: str
+) -> list[_Block]:
+    """If the ``live`` nodes are in too few failure domains, return the nodes of the other domains, and open with that.
+
+    ``others`` has the nodes out of service, by state. Raises ScenarioError if even all domains are too few.
+    """
+    if kind != "host" and not any(node.find_domain(kind) not in ("", _DEFAULT_RACK) for node in live):
+        raise ScenarioError(f"--failure-domain: the lines Rack of the report name no {kind}s: leave the option out")
+    in_names = {node.find_domain(kind) for node in live}
+    if len(in_names) >= scheme.width:
+        return []
+    restored = [node for group in others.values() for node in group if node.find_domain(kind) not in in_names]
+    shortage = Shortage(
+        scheme=scheme,
+        kind=kind,
+        needed_count=scheme.width,
+        in_count=len(in_names),
+        out_names=tuple(sorted({node.find_domain(kind) for node in restored})),
+    )
+    shortage.check_restorable(
+        "state the real redundancy with --redundancy"
+        if kind == "host"
+        else f"leave out --failure-domain, so that pieces may share a {kind}, or state another --redundancy"
+    )
+    # HDFS puts a piece into a rack that has one already, rather than leave it missing.
+    result.opening += (shortage.describe(lacks_copies=len(live) < scheme.width),)
+    if unsized := [node.name for node in restored if not node.bytes("Configured Capacity")]:
+        result.assumed.append(f"Restored datanodes without a capacity are as large as the largest: {some(unsized)}.")
+    return restored
+
+
 def _estimate_missing_bytes(
     result: Imported,
     summaries: Sequence[_Block],
     live: Sequence[_Block],
     others: Mapping[str, Sequence[_Block]],
     block_bytes: int,
+    scheme: Redundancy,
 ) -> int:
     """Return the bytes that the ``live`` nodes must still receive, and account for them.
 
@@ -157,7 +247,7 @@ def _estimate_missing_bytes(
         if blocks and not block_bytes:
             # A dead node may be listed as empty.
             bound_bytes = sum(node.bytes("DFS Used") or used_bytes // len(live) for node in leaving)
-            missing_bytes = min(blocks * _BLOCK_BYTES, bound_bytes or used_bytes // (_REPLICAS - 1))
+            missing_bytes = min(blocks * _BLOCK_BYTES, bound_bytes or used_bytes // max(1, scheme.width - 1))
         if blocks:
             result.assumed.append(
                 f"Each of {blocks:,} under-replicated blocks lacks one replica of {size(missing_bytes / blocks)}."

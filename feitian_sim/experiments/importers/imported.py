@@ -41,6 +41,8 @@ class Imported:
     crush_map: MapFile | None = None
     #: Which part of the dump the machine list has, in sentences; empty if that is not stated.
     coverage: str = ""
+    #: The sentences that the screen says first: that all data lacks a copy, and which rule was assumed.
+    opening: tuple[str, ...] = ()
     #: Why the real cluster has replicas that share a machine, which the scenario has not; empty if it has none.
     shared_replicas: str = ""
     #: The assumptions that may make the results wrong, which the command also prints as warnings.
@@ -83,7 +85,8 @@ class Imported:
             placement = scenario["pangu"]["placement"] | {"map": map_name}
             scenario = scenario | {"pangu": scenario["pangu"] | {"placement": placement}}
         text = io.StringIO()
-        text.writelines(f"# {line}".rstrip() + "\n" for line in [*_wrapped(self.title), "", *self.account()])
+        header = [*_wrapped(self.title), *_wrapped(" ".join(self.opening)), "", *self.account()]
+        text.writelines(f"# {line}".rstrip() + "\n" for line in header)
         yaml = YAML()
         yaml.width = 120
         yaml.indent(mapping=2, sequence=4, offset=2)

@@ -14,10 +14,12 @@ from typing import Any
 from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.hardware.machine_list import RESERVED
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
-from feitian_sim.pangu.redundancy import Redundancy, Replication
+from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.scenario.source.extends import PRESETS, read_extended
 
 _MIB = 1 << 20
@@ -81,6 +83,61 @@ def safe_name(name: str) -> str:
     return re.sub(r"[^A-Za-z0-9._-]+", "-", name).strip("._-")[:100] or "unnamed"
 
 
+def describe_assumed_rule(default: str, *, has_redundancy: bool, has_domain: bool) -> tuple[str, ...]:
+    """Return the sentences on the options that a dump without pools was imported without; none if it has both.
+
+    ``default``: the rule that is used, such as "replicas-3 on distinct hosts".
+    """
+    if has_redundancy and has_domain:
+        return ()
+    if has_redundancy:
+        return (f"The dump has no failure domain, so the import assumes {default}. State yours with --failure-domain.",)
+    if has_domain:
+        return (f"The dump has no redundancy, so the import assumes {default}. State yours with --redundancy.",)
+    return (
+        f"The dump does not say how the data is protected, so the import assumes {default}. State your rule with "
+        "--redundancy and --failure-domain.",
+    )
+
+
+@dataclass(frozen=True, kw_only=True)
+class Shortage:
+    """A rule needs more failure domains of one ``kind``, such as host, than are in service."""
+
+    scheme: Redundancy
+    kind: str
+    needed_count: int
+    in_count: int
+    #: The domains of which every disk is out of service.
+    out_names: tuple[str, ...]
+
+    @property
+    def missing_ratio(self) -> float:
+        """The missing bytes over the stored ones, given that every domain in service has its share of all data."""
+        return self.needed_count / self.in_count - 1
+
+    def check_restorable(self, remedy: str) -> None:
+        """Raise ScenarioError, which ends with ``remedy``, if the domains are too few even with those that are out."""
+        total = self.in_count + len(self.out_names)
+        if total < self.needed_count:
+            included = f", including the {len(self.out_names)} out of service" if self.out_names else ""
+            raise ScenarioError(f"{self._need}, but the dump has only {total}{included}: {remedy}")
+
+    def describe(self, *, lacks_copies: bool = True) -> str:
+        """Return the state of the data, and what the scenario restores. Without ``lacks_copies``, they are misplaced."""
+        state = "All data lacks a copy" if lacks_copies else "No data is spread as the rule requires"
+        if lacks_copies and self.needed_count - self.in_count > self.scheme.width - self.scheme.data_count:
+            state += ", and too few pieces are left to read it"
+        return (
+            f"{state}: {self._need}, but the cluster has only {self.in_count} in service. The scenario restores what "
+            f"is out: {some(self.out_names)}."
+        )
+
+    @property
+    def _need(self) -> str:
+        return f"{self.scheme.name} needs {counted(self.needed_count, self.kind)}"
+
+
 def _unique(names: Sequence[str], column: str, result: Imported, others: Iterable[str] = ()) -> list[str]:
     """Return a distinct name for each entry that is valid in ``column`` and not in ``others``. Valid ones are kept."""
     taken = set(others)
@@ -140,15 +197,17 @@ def storage_scenario(
     """Complete ``result`` as a scenario in which these hosts store their used bytes through a year of failures.
 
     It extends the preset ``preset_name``, by default ``name``. ``spread`` is the most pieces in a domain by level.
-    ``min_pieces``: the minimum of a write, if the dump has it.
+    ``min_pieces``: the minimum of a write, if the dump has it. Raises ScenarioError for fewer hosts than replicas.
     """
     preset_name = preset_name or name
     list_machines(hosts, result)
     capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
     result.read.append(f"Raw capacity: {size(capacity)}, of which {size(used)} ({used / capacity:.1%}) is used.")
-    if not scheme.is_code and scheme.width > min(len(hosts), 8):
-        wanted, scheme = scheme.width, Replication(min(len(hosts), 8))
-        result.assumed.append(f"Replicas: {scheme.width}, not {wanted}. Pangu keeps one on a machine, and at most 8.")
+    if not scheme.is_code and scheme.width > len(hosts):
+        raise ScenarioError(
+            f"{scheme.name} cannot be simulated on {counted(len(hosts), 'host')}: the simulator keeps each replica on "
+            "another host"
+        )
     fullest = max(hosts, key=lambda host: host.used)
     if not scheme.is_code and fullest.used * scheme.width > _MAX_COPIES_ON_HOST * used > _MIN_FILL * capacity:
         result.shared_replicas = (

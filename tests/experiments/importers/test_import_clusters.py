@@ -242,7 +242,7 @@ def test_a_report_from_before_device_classes(imported: Import):
 def test_a_tree_gives_the_data_alone_or_with_a_report(imported: Import):
     dump = tree(lambda n: 1.5 if n < 2 else 0.5)
     Path("report.gz").write_bytes(gzip.compress(json.dumps(report(size=2)).encode()))
-    for more, replicas in (((), 3), (("report.gz",), 2)):
+    for more, replicas in ((("--device-class", "hdd"), 3), (("report.gz",), 2)):
         scenario = imported("ceph", dump, *more)
         assert (scenario.cluster.capacity_bytes, scenario.pangu.replicas) == (96 * TIB, replicas)
         assert scenario.pangu.dataset.bytes == pytest.approx(14 * TIB / replicas)
@@ -267,8 +267,10 @@ def test_hdfs_keeps_the_nodes_in_service_with_their_racks(imported: Import):
     assert scenario.pangu.dataset.bytes == pytest.approx(14e12 / 3)
 
 
-def test_one_datanode_keeps_one_replica(imported: Import):
-    scenario = imported("hdfs", dfsadmin(Live=[datanode("10.0.0.1", "/default-rack")]), "--disks", "5")
+def test_one_datanode_can_keep_one_replica(imported: Import):
+    scenario = imported(
+        "hdfs", dfsadmin(Live=[datanode("10.0.0.1", "/default-rack")]), "--disks", "5", "--redundancy", "replicas-1"
+    )
     assert (scenario.pangu.replicas, scenario.cluster.disk_count) == (1, 5)
 
 
