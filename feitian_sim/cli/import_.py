@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -102,7 +102,7 @@ def ceph_command(
         imported = import_ceph(
             files, pool, device_class, data_bytes, redundancy=redundancy, failure_domain=failure_domain
         )
-    _write(imported, output, force, "assess", _WHAT_IF)
+    _write(imported, output, force, "assess", _WHAT_IF, command=["feitian", "import", "ceph", *map(str, files)])
 
 
 @import_command.command("hdfs")
@@ -147,19 +147,33 @@ def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, f
     _write(imported, output, force, "run")
 
 
-def _write(imported: Imported, output: Path, force: bool, next_command: str, next_options: str = "") -> None:
-    """Write the files, and print today's risks, the account and the subcommand to try next."""
+def _write(
+    imported: Imported,
+    output: Path,
+    force: bool,
+    next_command: str,
+    next_options: str = "",
+    *,
+    command: Sequence[str] = (),
+) -> None:
+    """Write the files, and print the present state, the effect of losses, the account and the subcommand to try next.
+
+    ``command`` has the words that import other disks of the same files, without their options.
+    """
     if not output.name:
         raise click.UsageError("-o needs a file name, such as scenario.yaml")
     paths = imported.write(output, force=force)
+    if opening := imported.format_opening(command):
+        click.echo("\n".join([*opening, ""]))
     for warning in imported.format_warnings():
         click.echo(f"warning: {warning}", err=True)
     if imported.shared_replicas:
+        click.echo(imported.format_loss_heading())
         click.echo(
-            f"Today, a lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
-            "The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
+            f"  A lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
+            "  The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too.\n"
         )
-    elif imported.machines and "pangu" in imported.scenario:
+    elif imported.present is not None:
         from feitian_sim.report.commands.today import format_today
 
         with progress_listener(
@@ -167,6 +181,7 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str, nex
         ) as notify:
             assert notify is not None
             risks = format_today(output, notify)
+        click.echo(imported.format_loss_heading())
         click.echo(risks)
     click.echo("\n".join([f"Wrote {', '.join(map(str, paths))}", *imported.account()]))
     click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))} {next_options}".rstrip(), err=True)

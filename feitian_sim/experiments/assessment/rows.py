@@ -32,7 +32,8 @@ from feitian_sim.scenario.design_rows import split_row_name as split_row_name
 from feitian_sim.scenario.metrics import MetricTable, library
 
 SWITCH = "design.switch_ratio"
-ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", "design.usd_per_year", "design.usd_per_tb_year")
+COST_ROWS = ("design.usd_per_year", "design.usd_per_tb_year")
+ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", *COST_ROWS)
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
 YEARLY_ROWS = ("design.yearly_loss_ratio", "design.yearly_loss_bytes")
 UTILISATION = "design.worst_utilisation_ratio"

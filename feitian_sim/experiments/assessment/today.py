@@ -1,9 +1,10 @@
-"""Today's cluster: whether the loss of one disk, machine, rack or zone destroys data or stops service, and is rebuilt."""
+"""Whether the loss of one disk, machine, rack or zone destroys data or stops service, and is rebuilt."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from feitian_sim.experiments.assessment.assess import assess
@@ -18,7 +19,7 @@ from feitian_sim.experiments.assessment.model import (
     Survival,
     UnitLoss,
 )
-from feitian_sim.experiments.assessment.rows import describe_consequence, tabulate_design
+from feitian_sim.experiments.assessment.rows import COST_ROWS, describe_consequence, tabulate_design
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import DesignTable
 from feitian_sim.kernel.measures.phrases import capitalize
@@ -32,8 +33,9 @@ SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM)
 
 
 def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], DesignTable]:
-    """Return the lines on today's risks and the table of a scenario's design. Raises ScenarioError.
+    """Return the lines on each loss and the table of a scenario's design. Raises ScenarioError.
 
+    The table has neither costs nor quorums: a dump has no prices, and its cluster has none of Pangu's servers.
     ``notify`` gets the name of each long step.
     """
     loaded = load(path, lint=False)
@@ -43,17 +45,20 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
         assessment = assess(design, assumptions, SECTIONS)
     name = loaded.scenario.name
     lines = [*describe_today(assessment, assumptions), *describe_safer_spread(loaded, assessment)]
-    return lines, tabulate_design(assessment, assumptions, scenario=name, name=name, setup=describe_setup(loaded))
+    if not isinstance(assessment.survival, Missing):
+        assessment = replace(assessment, survival=tuple(replace(level, quorums=()) for level in assessment.survival))
+    table = tabulate_design(assessment, assumptions, scenario=name, name=name, setup=describe_setup(loaded))
+    return lines, replace(table, rows=tuple(row for row in table.rows if row.name not in COST_ROWS))
 
 
 def describe_today(assessment: Assessment, assumptions: Assumptions) -> list[str]:
-    """Return a line for each level, on what the loss of one unit does at today's fill."""
+    """Return a line for each level, on what the loss of one unit does at the current fill."""
     if isinstance(assessment.survival, Missing):
-        return [f"Today's risks are unknown: {assessment.survival.reason}."]
+        return [f"The effect of a loss is unknown: {assessment.survival.reason}."]
     incidents = {} if isinstance(assessment.incidents, Missing) else assessment.incidents
     lines = []
     for survival in _list_distinct_levels(assessment.survival):
-        line = f"Today, a lost {survival.level.replace('_', ' ')} {_describe_survival(survival)}."
+        line = f"A lost {survival.level.replace('_', ' ')} {_describe_survival(survival)}."
         # Of the larger levels with the same units, only one is simulated.
         alike = (each.level for each in assessment.survival if each.unit_count == survival.unit_count)
         losses = next((incidents[level] for level in (survival.level, *alike) if level in incidents), ())
@@ -90,7 +95,7 @@ def _describe_rebuild(losses: Sequence[UnitLoss], fill_limit: float) -> str:
 
 
 def describe_safer_spread(loaded: Loaded, assessment: Assessment) -> list[str]:
-    """Return a line with the spread rule under which the losses that destroy data today would not, if there is one."""
+    """Return a line with the spread rule under which the losses that destroy data would not, if there is one."""
     assert loaded.scenario.pangu is not None
     spread = tighten_spread(loaded, loaded.scenario.pangu.scheme)
     survivals = () if isinstance(assessment.survival, Missing) else assessment.survival
@@ -101,7 +106,7 @@ def describe_safer_spread(loaded: Loaded, assessment: Assessment) -> list[str]:
 
 
 def tighten_spread(variant: Loaded, scheme: Redundancy) -> dict[str, int]:
-    """Return the most even limits that today's domains allow, for the levels at which the data then survives a loss.
+    """Return the most even limits that the current domains allow, for the levels at which the data then survives a loss.
 
     If possible, they leave a rack or a machine on which to rebuild.
     """

@@ -27,6 +27,13 @@ from feitian_sim.experiments.importers.ceph_map import (
     find_rule,
     read_id,
 )
+from feitian_sim.experiments.importers.ceph_state import (
+    NO_CLASS,
+    ChosenPool,
+    describe_state,
+    list_disks_of_pools,
+    list_disks_of_roots,
+)
 from feitian_sim.experiments.importers.ceph_table import read_table
 from feitian_sim.experiments.importers.ceph_usage import ERASURE_CODED, Total, count_data_pieces, read_count
 from feitian_sim.experiments.importers.crush_rule import (
@@ -51,6 +58,7 @@ from feitian_sim.experiments.importers.layout import (
     some,
     storage_scenario,
 )
+from feitian_sim.experiments.importers.present import OtherDisks
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size, parse_size
@@ -58,7 +66,6 @@ from feitian_sim.pangu.crush.map_file import BucketRecord, Design, DeviceRecord,
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 
 _COMMANDS = "`ceph report`, `ceph osd df tree` or `ceph osd tree`"
-_NO_CLASS = "none"
 _TIB = 1 << 40
 #: Source: Ceph, ``osd_recovery_sleep_hybrid``.
 _HYBRID_PAUSE = "25ms"
@@ -110,16 +117,21 @@ def import_ceph(
     buckets, disks = _from_report(report, reported_tree, tree) if reported_tree else _from_tree(tree)
     has_fills = any(disk.used is not None for disk in disks.values())
     sums = _read_sums(report, disks, damage, result) if report and not has_fills else {}
+    listed_disks = {number: replace(disk) for number, disk in disks.items()}
     classes = _totals(list(disks.values()), lambda disk: disk.device_class)
     if device_class is not None and device_class not in classes:
         raise ScenarioError(f"--device-class: {paths[0]} has no class {device_class!r} (classes: {some(classes)})")
     min_pieces = None
     usage = Usage()
     reported = None
+    pools: list[Field] = []
     if reported_tree:
         reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
         reported = ReportedMap(report, reported_tree, reweights)
-        scheme, takes, pool_id, min_pieces, usage = _pool(report, reported, buckets, disks, pool, device_class, result)
+        pools = _sort_pools(report, reported)
+        scheme, takes, pool_id, min_pieces, usage = _pool(
+            report, reported, pools, buckets, disks, pool, device_class, result
+        )
     elif pool is not None:
         raise ScenarioError(f"--pool: {paths[0]} has no pools: add the output of `ceph report`")
     else:
@@ -185,7 +197,51 @@ def import_ceph(
         upmaps=layout.upmaps,
     )
     result.warnings += damage.list_warnings()
+    chosen = None
+    if report:
+        chosen = ChosenPool(
+            report=report,
+            id=pool_id,
+            name=layout.pools[0].name,
+            scheme=scheme,
+            min_size=min_pieces,
+            live_counts=layout.live_counts,
+        )
+    result.present = describe_state(
+        disks=listed_disks,
+        covered=_locate_all(takes, buckets, listed_disks, device_class),
+        pool=chosen,
+        fill_ratio=None if layout.raw_bytes is None else layout.raw_bytes / sum(disk.capacity for disk in kept.values()),
+        other_disks=_list_other_disks(report, pools, buckets, listed_disks, kept, layout),
+    )
     return result
+
+
+def _list_other_disks(
+    report: Field,
+    pools: Sequence[Field],
+    buckets: dict[int, _Bucket],
+    disks: dict[int, Disk],
+    kept: Container[int],
+    layout: Layout,
+) -> list[OtherDisks]:
+    """Return the sets of disks that can hold data, but are not ``kept``. A damaged rule or root reaches no disk."""
+    others = {number: disk for number, disk in disks.items() if number not in kept and not disk.unused}
+    if not others:
+        return []
+    members: dict[str, dict[int, Disk]] = {}
+    if not report:
+        children = {child for bucket in buckets.values() for child in bucket.children}
+        for root in (bucket.name for number, bucket in buckets.items() if number not in children):
+            with suppress(ScenarioError):
+                members[root] = {number: disks[number] for number in _located([Take(root, "")], buckets, disks, None)}
+        return list_disks_of_roots(others, members)
+    names = {number: bucket.name for number, bucket in buckets.items()}
+    for pool in pools:
+        with suppress(ScenarioError):
+            takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
+            members[pool["pool_name"].text()] = {n: disks[n] for n in _located(takes, buckets, disks, None)}
+    return list_disks_of_pools(others, members, layout.healed_bytes)
 
 
 def _read_full_ratios(osdmap: Field) -> dict[str, str]:
@@ -418,7 +474,7 @@ def _from_tree(tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
             children = [read_id(child) for child in node["children"].items(optional=True)]
             buckets[number] = _Bucket(node["name"].text(), node["type"].text(), children, node["children"])
             continue
-        device_class = node["device_class"].text("") or _NO_CLASS
+        device_class = node["device_class"].text("") or NO_CLASS
         capacity = node["kb"].number() * 1024 if has_sizes else node["crush_weight"].number() * _TIB
         used = node["kb_used"].number() * 1024 if has_sizes else None
         if used is not None and used > capacity:
@@ -471,9 +527,9 @@ def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[di
         number = _read_osd_id(osd["osd"], disks)
         # If the entry is damaged, the disk still has its part of the report's totals.
         assumed = Field({"osd": number, "in": 1, "up": 1}, report.file)
-        disks[number] = _read_disk(assumed, absent, _NO_CLASS, weights.get(number, 0))
+        disks[number] = _read_disk(assumed, absent, NO_CLASS, weights.get(number, 0))
         with damage.defer(number):
-            device_class = devices.get(number, absent)["class"].text("") or _NO_CLASS
+            device_class = devices.get(number, absent)["class"].text("") or NO_CLASS
             disks[number] = replace(disks[number], device_class=device_class)
             disks[number] = _read_disk(osd, metadata.get(number, absent), device_class, weights.get(number, 0))
     # The CRUSH map may keep an OSD that was removed, but that has neither metadata nor groups.
@@ -580,22 +636,18 @@ def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, 
 def _pool(
     report: Field,
     reported: ReportedMap,
+    pools: Sequence[Field],
     buckets: dict[int, _Bucket],
     disks: dict[int, Disk],
     wanted: str | None,
     device_class: str | None,
     result: Imported,
 ) -> tuple[Redundancy, list[Take], int, int | None, Usage]:
-    """Choose a pool, and return its redundancy, its rule, its id, ``min_size`` and usage."""
+    """Choose among the sorted ``pools``, and return its redundancy, its rule, its id, ``min_size`` and usage."""
     listed = report["pool_stats"] or report["pgmap"]["pool_stats"]
     if not listed and wanted is None:
         listed.expected("a list")
     stats = listed.index_by("poolid")
-    stored = {}
-    for pool_id, entry in stats.items():
-        with reported.damage.tolerate("This pool counts as empty when the largest is chosen."):
-            stored[pool_id] = entry["stat_sum"]["num_bytes"].number(least=-math.inf)
-    pools = sorted(reported.sources.values(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
     names = {number: bucket.name for number, bucket in buckets.items()}
     candidates = pools
     if wanted is not None:
@@ -618,12 +670,21 @@ def _pool(
         )
     scheme, groups = _scheme(pool, report["osdmap"]["erasure_code_profiles"], result), pool["pg_num"].whole(least=1)
     result.read.append(
-        f"Pool {pool['pool_name'].text()}: {scheme.name}, {groups:,} placement groups, "
-        f"{size(stored.get(pool['pool'].whole(), 0))} stored. Rule: {'; '.join(map(str, takes))}."
+        f"Pool {pool['pool_name'].text()}: {scheme.name}, {groups:,} placement groups. "
+        f"Rule: {'; '.join(map(str, takes))}."
     )
     totals = stats.get(pool["pool"].whole(), Field(None, report.file))["stat_sum"]
     usage = replace(_read_usage(totals) if totals else Usage(), stripe_bytes=pool["stripe_width"].whole(0))
     return scheme, takes, pool["pool"].whole(), pool["min_size"].whole(0) or None, usage
+
+
+def _sort_pools(report: Field, reported: ReportedMap) -> list[Field]:
+    """Return the pools, starting with the one that stores the most."""
+    stored = {}
+    for pool_id, entry in (report["pool_stats"] or report["pgmap"]["pool_stats"]).index_by("poolid").items():
+        with reported.damage.tolerate("This pool counts as empty when the largest is chosen."):
+            stored[pool_id] = entry["stat_sum"]["num_bytes"].number(least=-math.inf)
+    return sorted(reported.sources.values(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
 
 
 def _read_usage(totals: Field) -> Usage:
@@ -684,12 +745,19 @@ def _located(
     takes: Sequence[Take], buckets: dict[int, _Bucket], disks: dict[int, Disk], device_class: str | None
 ) -> dict[int, Location]:
     """Return the location of each disk that the rule can choose, by id."""
+    locations = _locate_all(takes, buckets, disks, device_class)
+    return {number: location for number, location in locations.items() if not disks[number].unused}
+
+
+def _locate_all(
+    takes: Sequence[Take], buckets: dict[int, _Bucket], disks: dict[int, Disk], device_class: str | None
+) -> dict[int, Location]:
+    """Return the location of each disk that the rule reaches, by id, even if the disk is out or has no weight."""
     return {
         number: location
         for take in takes
         for number, location in _below(buckets, take.bucket)
         if (disk := disks.get(number))
-        and not disk.unused
         and take.device_class in ("", disk.device_class)
         and device_class in (None, disk.device_class)
     }

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 import numpy as np
@@ -78,6 +78,10 @@ class Layout:
     has_balancer: bool
     #: Whether the upmaps have the work of the balancer, if there is one. Otherwise it runs when the map is loaded.
     is_balanced: bool
+    #: By id, the bytes that the pools of a report give each OSD that is in, also outside the import.
+    healed_bytes: Mapping[int, float] = field(default_factory=dict)
+    #: For each group of the first pool, its pieces on OSDs that are up; empty unless these are the real groups.
+    live_counts: Sequence[int] = ()
 
 
 def lay_out_report(
@@ -101,7 +105,8 @@ def lay_out_report(
     used_ids = [pool.record.id for pool, is_used in zip(pools, are_used, strict=True) if is_used]
     unsupported = sorted({feature for used_id in used_ids for feature in reported.unsupported[used_id]})
     _check_group_counts(report, pools, own, kept)
-    excess = reported.compare_counts(pools, {number for number, disk in disks.items() if disk.down or disk.is_restored})
+    down_ids = {number for number, disk in disks.items() if disk.down or disk.is_restored}
+    excess = reported.compare_counts(pools, down_ids)
     is_confirmed = excess is not None and int(np.abs(excess[own]).max()) <= _MAX_COUNT_ERROR
     is_real = is_confirmed or (not unsupported and (excess is not None or bool(report["osdmap"]["pg_upmap_items"])))
     has_balancer, reason = _infer_balancer(report, [reported.pools[used_id] for used_id in used_ids])
@@ -119,6 +124,7 @@ def lay_out_report(
     shares = np.array([pool.compute_shares() for pool in pools])
     is_down = np.array([disks[device_id].down or disks[device_id].is_restored for device_id in in_ids])
     raw_bytes = _heal_pools(report, reported, pools, shares, totals, is_down, own, result)
+    device_bytes = raw_bytes @ (shares / np.maximum(shares.sum(axis=1, keepdims=True), 1e-9))
     # The simulated pool is confined to the disks of the import, which --device-class may have narrowed.
     own_shares = shares[:, own] / np.maximum(shares.sum(axis=1, keepdims=True), 1e-9)
     held_bytes = (raw_bytes[:, np.newaxis] * own_shares).sum(axis=0)
@@ -137,6 +143,7 @@ def lay_out_report(
     state = "on" if has_balancer else "off"
     result.assumed.append(f"The balancer is {state} (pangu.placement.balancer): {reason}.")
     capacities = np.array([disk.capacity for disk in kept.values()])
+    is_exact = is_confirmed or (is_real and (excess is None or bool(reported.errors)))
     is_even = not total_bytes or (has_balancer and not is_real)
     return Layout(
         buckets=reported.buckets,
@@ -146,6 +153,8 @@ def lay_out_report(
         shares=capacities / capacities.sum() if is_even else held_bytes / total_bytes,
         has_balancer=has_balancer,
         is_balanced=is_real,
+        live_counts=reported.count_live_pieces(pools[0], down_ids) if is_exact else (),
+        healed_bytes=dict(zip(in_ids, device_bytes.tolist(), strict=True)),
     )
 
 
@@ -337,6 +346,9 @@ def _account_for_pools(records: Sequence[PoolRecord], other_names: Sequence[str]
     if len(records) > 1:
         names = some(record.name for record in sorted(records[1:], key=lambda record: -record.raw_bytes))
         result.read.append(f"Other pools that add to the fill of these disks (choose one with --pool): {names}.")
-        result.assumed.append("In a run, the bytes of all these pools have the redundancy and the groups of the first.")
+        result.assumed.append(
+            f"The amount of data includes the other pools on these disks, as if pool {records[0].name:.60} stored their "
+            "bytes. In a run, all data has the redundancy and the groups of that pool."
+        )
     if other_names:
         result.ignored.append(f"Pools on other disks (choose one with --pool): {some(other_names)}.")

@@ -246,6 +246,18 @@ class ReportedMap:
                 return self._compute_excess(rows, pools, down_ids)
         return None
 
+    def count_live_pieces(self, pool: MappedPool, down_ids: Set[int]) -> list[int]:
+        """Return the size of each group's acting set, which follows ``pg_temp``; nothing if that list is damaged."""
+        is_up = np.array([device_id not in down_ids for device_id in pool.crush_map.device_ids])
+        counts: list[int] = ((pool.disks >= 0) & is_up[pool.disks]).sum(axis=1).tolist()
+        try:
+            for group, entry in self._index_by_group("pg_temp", pool.record.id).items():
+                acting_ids = {read_id(osd) for osd in entry["osds"].items()} - down_ids - {_NO_OSD}
+                counts[group] = len(acting_ids) or counts[group]
+        except ScenarioError:
+            return []
+        return counts
+
     def _compute_excess(self, rows: Sequence[Field], pools: Sequence[MappedPool], down_ids: Set[int]) -> Ints:
         numbers = {device_id: number for number, device_id in enumerate(self._reweights)}
         excess = np.zeros(len(numbers) + 1, dtype=np.int64)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from copy import copy
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -20,7 +21,9 @@ from feitian_sim.experiments.importers.layout import (
     some,
     storage_scenario,
 )
+from feitian_sim.experiments.importers.present import PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 
@@ -33,6 +36,20 @@ _REPLICAS = 3
 _BLOCK_BYTES = 128 << 20
 _DOMAINS = ("host", "rack", "zone")
 _UNDER_REPLICATED = "Under replicated blocks"
+#: What the screen says of the nodes in a state.
+_STATE_PHRASES = {
+    "decommission in progress": "being decommissioned",
+    "decommissioned": "decommissioned",
+    "entering maintenance": "entering maintenance",
+    "in maintenance": "in maintenance",
+}
+#: For a line of the summary, what it counts and what the screen says of that.
+_UNHEALTHY_BLOCKS = {
+    "Missing blocks": ("block", "missing, and so UNREADABLE"),
+    _UNDER_REPLICATED: ("block", "under-replicated"),
+    "Missing block groups": ("erasure-coded block group", "missing, and so UNREADABLE"),
+    "Low redundancy block groups": ("erasure-coded block group", "degraded"),
+}
 
 
 @dataclass(eq=False)
@@ -120,6 +137,7 @@ def import_hdfs(
     if not live:
         raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
     restored = _restore_domains(result, live, states, scheme, failure_domain or "host")
+    result.present = _describe_state(summaries, list(nodes.values()), needs_restoring=bool(restored))
     left_out = {state: [node for node in group if node not in restored] for state, group in states.items()}
     left_out = {state: group for state, group in left_out.items() if group}
     kept_count = len(live) + len(restored)
@@ -221,6 +239,53 @@ def _restore_domains(
     if unsized := [node.name for node in restored if not node.bytes("Configured Capacity")]:
         result.assumed.append(f"Restored datanodes without a capacity are as large as the largest: {some(unsized)}.")
     return restored
+
+
+def _describe_state(summaries: Sequence[_Block], nodes: Sequence[_Block], *, needs_restoring: bool) -> PresentState:
+    """Return the nodes that are dead or out of service, and the blocks that are missing or under-replicated.
+
+    With ``needs_restoring``, the scenario has nodes that are now out of service.
+    """
+    names: dict[str, list[str]] = {}
+    for node in nodes:
+        # A node can die while it is leaving.
+        is_dead = node.section == "dead" and node.state not in ("decommissioned", "in maintenance")
+        names.setdefault("dead" if is_dead else node.state, []).append(node.name)
+    dead_names = names.get("dead", [])
+    dead = describe_count(len(dead_names), "datanode", "dead") + (f" ({some(dead_names)})" if dead_names else "")
+    details = [
+        f"{describe_count(len(names[state]), 'datanode', phrase)}: {some(names[state])}."
+        for state, phrase in _STATE_PHRASES.items()
+        if state in names
+    ]
+    is_healed = set(names) <= {"", "decommissioned"}
+    for key, (noun, phrase) in _UNHEALTHY_BLOCKS.items():
+        count = _sum_counts(summaries, key)
+        if count:
+            details.append(f"{describe_count(count, noun, phrase)}.")
+            is_healed = False
+    if _sum_counts(summaries, _UNDER_REPLICATED) is None:
+        details.append("The report does not say how many blocks are under-replicated.")
+    elif not any(_sum_counts(summaries, key) for key in _UNHEALTHY_BLOCKS):
+        details.append("No block is missing or under-replicated.")
+        # The replicas of a node that died long ago have been replaced.
+        is_healed = set(names) <= {"", "decommissioned", "dead"}
+    if live := [node for node in nodes if not node.state]:
+        fill_ratio = sum(node.bytes("DFS Used") for node in live) / sum(node.available_bytes for node in live)
+        details.append(f"The datanodes in service are {describe_fill(fill_ratio)} on average.")
+    return PresentState(
+        subject="the cluster",
+        headline=f"Present state of the HDFS cluster of {counted(len(nodes), 'datanode')}: {dead}.",
+        details=tuple(details),
+        is_healed=is_healed and not needs_restoring,
+    )
+
+
+def _sum_counts(summaries: Sequence[_Block], key: str) -> int | None:
+    """Return the total of a line of the summaries; None if one lacks the line, or it is damaged."""
+    with suppress(ScenarioError):
+        return sum(summary[key].whole() for summary in summaries)
+    return None
 
 
 def _estimate_missing_bytes(

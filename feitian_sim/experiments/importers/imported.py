@@ -5,7 +5,9 @@ from __future__ import annotations
 import csv
 import io
 import os
+import shlex
 import textwrap
+from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -14,6 +16,7 @@ from typing import Any
 from ruamel.yaml import YAML
 from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
+from feitian_sim.experiments.importers.present import PresentState, describe_fill
 from feitian_sim.experiments.results.confinement import make_folder, text_file
 from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.kernel import EnvironmentFailure
@@ -43,6 +46,8 @@ class Imported:
     coverage: str = ""
     #: The sentences that the screen says first: that all data lacks a copy, and which rule was assumed.
     opening: tuple[str, ...] = ()
+    #: What is down or degraded in a storage cluster; None for other imports.
+    present: PresentState | None = None
     #: Why the real cluster has replicas that share a machine, which the scenario has not; empty if it has none.
     shared_replicas: str = ""
     #: The assumptions that may make the results wrong, which the command also prints as warnings.
@@ -60,6 +65,34 @@ class Imported:
             for entry in entries:
                 lines += _wrapped(entry, "  - ", "    ")
         return lines
+
+    def format_opening(self, command: Sequence[str]) -> list[str]:
+        """Return the opening sentences, the present state and the other sets of disks, as printable lines.
+
+        ``command`` has the words of the command that imports these files, without options.
+        """
+        lines = [line for sentence in self.opening for line in _wrapped(sentence)]
+        if self.present is None:
+            return lines
+        if lines:
+            lines.append("")
+        lines.append(_printable(self.present.headline))
+        for detail in self.present.details:
+            lines += _wrapped(detail, "  ", "    ")
+        if self.present.other_disks:
+            lines += ["", "Other disks, which this import does not cover:"]
+        for disks in self.present.other_disks:
+            # A command is never wrapped, so that it can be copied.
+            advice = shlex.join([*command, *disks.options]) if disks.options else disks.obstacle
+            lines.append(_printable(f"  {disks.description}, {describe_fill(disks.fill_ratio)}: {advice}"))
+        return lines
+
+    def format_loss_heading(self) -> str:
+        """Return the printable heading of the verdicts on further losses in a storage cluster."""
+        assert self.present is not None
+        if self.present.is_healed:
+            return _printable(f"What a loss would do to {self.present.subject}:")
+        return _printable(f"What a further loss would do to {self.present.subject}, once healed:")
 
     def format_warnings(self) -> list[str]:
         """Return each warning as one printable line."""
@@ -133,6 +166,9 @@ class Imported:
 
 
 def _wrapped(text: str, first: str = "", following: str = "") -> list[str]:
-    """Wrap ``text``, replacing the characters that could end a YAML comment or control a terminal."""
-    printable = "".join(character if character.isprintable() else "?" for character in text)
-    return textwrap.wrap(printable, 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False)
+    return textwrap.wrap(_printable(text), 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False)
+
+
+def _printable(text: str) -> str:
+    """Replace the characters that could end a YAML comment or control a terminal."""
+    return "".join(character if character.isprintable() else "?" for character in text)

@@ -278,7 +278,7 @@ def storage_scenario(
         | settings,
         "faults": deepcopy(list(DEFAULT_FAULTS)),
     }
-    result.assumed.append(
+    result.comments["pangu"] = (
         f"Pangu's {preset.masters} masters (pangu.masters) run on these machines, in place of the cluster's monitors or "
         "name nodes. If a fault stops most of them, repair continues, and the run warns of that."
     )

@@ -1,4 +1,4 @@
-"""What ``feitian import`` prints about the cluster as it is."""
+"""What ``feitian import`` prints about losses in the imported cluster, once that is healed."""
 
 from __future__ import annotations
 
@@ -20,6 +20,6 @@ def format_today(path: Path, notify: Callable[[str], None]) -> str:
     try:
         lines, table = assess_file(path, notify)
     except ScenarioError as error:
-        return f"Today's risks are unknown: {error}"
+        return f"  The effect of a loss is unknown: {error}\n"
     screen = format_screen(Report(title=table.scenario, sections=describe_designs(table)))
-    return "\n".join([*lines, "", screen, ""])
+    return "\n".join([*(f"  {line}" for line in lines), "", screen, ""])

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Section
 from feitian_sim.experiments.assessment.rows import (
+    COST_ROWS,
     PREFIX,
     SWITCH,
     UTILISATION,
@@ -67,7 +68,11 @@ def list_rows(table: DesignTable) -> list[Row | Heading]:
     rows: list[Row | Heading] = []
     for title, members in groups.items():
         if members:
-            rows += [Heading(title), *(_format_row(table, row) for row in members)]
+            has_cost = any(row.name in COST_ROWS for row in members)
+            rows += [
+                Heading(title if has_cost else title.removesuffix(" and cost")),
+                *(_format_row(table, row) for row in members),
+            ]
     return rows
 
 

@@ -74,7 +74,10 @@ def test_hdfs_can_hold_what_it_stores(run: Run) -> None:
         for number, (capacity_gb, used_gb) in enumerate(nodes, 1)
     )
     Path("report.txt").write_text(report)
-    assert "Today, a lost disk destroys no data." in run("import", "hdfs", "report.txt", "--disks", "2", "-o", "c.yaml")
+    screen = run("import", "hdfs", "report.txt", "--disks", "2", "-o", "c.yaml")
+    assert "A lost disk destroys no data." in screen
+    # The dump has no prices, and its cluster has none of Pangu's servers.
+    assert not re.search(r"\$|[Cc]ost|[Qq]uorum|Nuwa|masters", screen)
     assert 1.2 <= compute_usable_tb(load("c.yaml")) <= 0.85 * 2.2
     assert compute_usable_tb(load("c.yaml", ["pangu.survey.fill_limit=100%"])) == pytest.approx(2.2, rel=0.03)
     assert survey_of(load("c.yaml", ["pangu.dataset.bytes=2TB"])).disks.maximum <= 1
@@ -106,7 +109,7 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
     Path("tree.json").write_text(json.dumps({"nodes": nodes}))
     imported = run("import", "ceph", "tree.json", "-o", "c.yaml")
     assert re.search(r"disk destroys no data\. For some, such as osd\.\d+, the repair stops because disks", imported)
-    assert "Today, a lost machine destroys no data. The repair stops because the placement rule" in imported
+    assert "A lost machine destroys no data. The repair stops because the placement rule" in imported
     assessed = run("assess", "c.yaml", "--quick")
     assert "the loss of one disk, the repair stops because disks" in assessed
     assert re.search(r"the loss of one machine[^.]*, the repair stops because the placement rule", assessed)

@@ -23,7 +23,7 @@ Import = Callable[..., Any]
 
 @pytest.fixture(autouse=True)
 def skip_assessment(monkeypatch: pytest.MonkeyPatch) -> None:
-    """These tests are of the scenario. ``tests/experiments/assessment`` has those of today's risks."""
+    """These tests are of the scenario. ``tests/experiments/assessment`` has those of the effect of losses."""
     monkeypatch.setattr("feitian_sim.report.commands.today.format_today", lambda *_: "")
 
 

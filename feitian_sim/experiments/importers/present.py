@@ -1,0 +1,46 @@
+"""What a dump says about its cluster at the moment it was taken. The scenario describes that cluster once healed."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from feitian_sim.kernel.number_format import counted, format_quantity
+
+
+@dataclass(frozen=True, kw_only=True)
+class OtherDisks:
+    """A set of disks that the import does not cover."""
+
+    #: Such as ``6 disks of class ssd (pool fast)``.
+    description: str
+    #: None if the dump does not give it.
+    fill_ratio: float | None
+    #: The options with which the same files give these disks; empty if there are none, for the reason ``obstacle``.
+    options: tuple[str, ...] = ()
+    obstacle: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PresentState:
+    """The sentences on a cluster's state. All texts may contain untrusted names."""
+
+    #: What the import covers, such as ``pool data``.
+    subject: str
+    #: The first line: the subject, its hardware, and what is down.
+    headline: str
+    details: tuple[str, ...]
+    #: False if redundancy is missing, or may be because hardware is down.
+    is_healed: bool
+    other_disks: tuple[OtherDisks, ...] = ()
+
+
+def describe_count(count: int, noun: str, state: str) -> str:
+    """Return a clause such as ``no disk is down``, ``1 disk is down`` or ``2 disks are down``."""
+    if not count:
+        return f"no {noun} is {state}"
+    return f"{counted(count, noun)} {'is' if count == 1 else 'are'} {state}"
+
+
+def describe_fill(fill_ratio: float | None) -> str:
+    """Return a phrase such as ``70 % full``."""
+    return "fill unknown" if fill_ratio is None else f"{format_quantity(round(fill_ratio, 3), 'ratio')} full"
