@@ -138,13 +138,14 @@ def import_ceph(
         scheme = redundancy or Replication(3)
         takes = [_create_take(buckets, disks, device_class, scheme, failure_domain)]
         _account_for_rule(takes[0], buckets, disks, redundancy, failure_domain, result)
+    # Two hosts of one name would count as too few hosts.
+    _check_places(buckets, _located(takes, buckets, disks, device_class), takes, damage)
     if _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report)) and reported_tree:
         reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
         reported = ReportedMap(report, reported_tree, reweights)
     located = _located(takes, buckets, disks, device_class)
     if not located:
         raise ScenarioError(f"{paths[0]}: no OSD with a size and a weight is in the rule '{some(map(str, takes))}'")
-    _check_places(buckets, located, takes, damage)
     _account_for_disks(disks, located, buckets, result)
     members, spread, machine_type = _hosts(located, disks, takes, scheme.width, result)
     kept = {number: disks[number] for numbers in members.values() for number in numbers}
