@@ -31,7 +31,7 @@ WEIGHTED = {"redundancy": "rs-4-2", "max_pieces": 480, "dataset": {"bytes": "32G
 RUN = """
 import json
 import sys
-from feitian_sim.kernel import compiled
+from feitian_sim.kernel.jit import compiled
 compiled.thread_time = lambda: 0.0  # Only the estimates count, so that the speed of this machine does not.
 from feitian_sim.kernel.measures.shortfall import Refined
 from feitian_sim.scenario import build
@@ -107,7 +107,7 @@ def test_compiled_and_interpreted_runs_have_one_digest(name: str, fresh_runs: di
 def test_an_edit_to_an_inlined_function_changes_the_key_of_the_cache(tmp_path: Path) -> None:
     """That another key gives other code is tested on small loops, in tests/kernel/jit/test_compiled.py."""
     copy = shutil.copytree(PACKAGE, tmp_path / PACKAGE.name, ignore=shutil.ignore_patterns("__pycache__"))
-    source, statement = copy / "pangu" / "dispatch.py", "    period_ns = max(1, 2 * mean_ns)\n"
+    source, statement = copy / "pangu" / "config" / "dispatch.py", "    period_ns = max(1, 2 * mean_ns)\n"
     original, keys = source.read_text(), []
     for inserted in ("", "    # A comment.\n", "    return 0\n"):
         source.write_text(original.replace(statement, inserted + statement))

@@ -19,7 +19,7 @@ _MEASURED = """
 import atexit, os, runpy
 os.environ["FEITIAN_COMPILE"] = "never"
 os.environ["ARROW_DEFAULT_MEMORY_POOL"] = "system"
-from feitian_sim.kernel import columns
+from feitian_sim.kernel.measures import columns
 columns._MAX_HELD_ROWS = columns.BLOCK_ROWS
 atexit.register(lambda: print(open("/proc/self/status").read()))
 runpy.run_module("feitian_sim", run_name="__main__")
