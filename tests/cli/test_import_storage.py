@@ -129,8 +129,8 @@ def test_a_variant_with_replicas_may_keep_the_stripe_unit_of_an_import(tmp_path:
 @pytest.mark.slow
 def test_a_run_of_an_import_names_its_osds_and_masters(tmp_path: Path):
     imported = import_text(TABLE, tmp_path)
-    assert "masters (pangu.masters) run on these machines" in str(imported.assumed)
     path = imported.write(tmp_path / "imported.yaml")[0]
+    assert "masters (pangu.masters) run on these machines" in path.read_text(encoding="utf-8")
     faults = "[{kind: disk-fail, at: 1s, target: {disk: osd.3}}, {kind: machine-crash, at: 2s, target: {machine: a}}]"
     loaded = load(path, ["duration=1m", "pangu.dataset.bytes=1GiB", f"faults={faults}"])
     result = build(loaded).run()

@@ -41,7 +41,8 @@ SINGLE = {
     "--baseline", "--bin", "--budget", "--calls", "--chunk", "--device-class", "--disks", "--double", "--engine",
     "--example", "--fact", "--from", "--horizon", "--job", "--jobs", "--max-runs", "--method", "--metric", "--objective",
     "--of", "--output", "--pool", "--port", "--precision", "--preset", "--profile", "--request", "--run", "--runs",
-    "--data", "--scheduler", "--seed", "--seeds", "--target", "--template", "--to", "--width",
+    "--data", "--scheduler", "--seed", "--seeds", "--target", "--template", "--to", "--width", "--redundancy",
+    "--failure-domain",
 }  # fmt: skip
 DOLLARS = "disks at $200, 50% full, $9k in all"
 

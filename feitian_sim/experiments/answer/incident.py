@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.faults.fault import Fault
-from feitian_sim.kernel.measures.incident import Timeline, divide
+from feitian_sim.kernel.measures.incident import Period, Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -25,3 +25,9 @@ def build_timeline(
     triggers = list_triggers(run, descriptions, faults)
     periods = tuple(period for system in subsystems for period in resolved(system.periods)(run))
     return Timeline(triggers=triggers, periods=periods, segments=divide(triggers, periods, run.warmup_s, run.duration_s))
+
+
+def list_periods(run: Tables, system_name: str) -> tuple[Period, ...]:
+    """Return the periods that one built-in system reports. Unlike a whole timeline, this imports no other system."""
+    (system,) = (system for system in SUBSYSTEMS if system.name == system_name)
+    return tuple(resolved(system.periods)(run))

@@ -93,7 +93,8 @@ def assess_designs(
         context.phase = "placing today's design"
         for first in (point for point in points if point not in study.rejected):
             folder = _locate(context, first) / "assumptions"
-            (outcome,) = yield [_create_task(study, context, first, folder, _choose_assumptions)]
+            choose = partial(_choose_assumptions, is_alone=len(points) == 1)
+            (outcome,) = yield [_create_task(study, context, first, folder, choose)]
             result = _read_result(outcome)
             if result.assumptions is not None:
                 break
@@ -251,11 +252,12 @@ def _get_today(loaded: Loaded, notify: _Notify) -> Design:
     return _kept[0]
 
 
-def _choose_assumptions(loaded: Loaded, notify: _Notify) -> dict[str, Any]:
+def _choose_assumptions(loaded: Loaded, notify: _Notify, *, is_alone: bool) -> dict[str, Any]:
     from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 
     design = _get_today(loaded, notify)
-    shrunk = shrink_to_fit(design)
+    # Without another design to compare with, data that does not fit is an error of the input.
+    shrunk = design if is_alone else shrink_to_fit(design)
     return dump_record(_Result(assumptions=choose_assumptions(shrunk), is_too_small=shrunk is not design))
 
 

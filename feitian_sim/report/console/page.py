@@ -133,7 +133,9 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
 def _about(run: StoredRun) -> dict[str, Any]:
     data = RunData(run.results.directory)
     faults = fault_windows(run.tables, run.duration_s)
-    cuts_s = read_timeline(run.tables).cuts_s
+    # Building a timeline imports every system, so the stored one is preferred.
+    is_stored = run.number == 0 and bool(data.answer.timeline.segments)
+    cuts_s = (data.answer.timeline if is_stored else read_timeline(run.tables)).cuts_s
     is_alone = len(run.results.digests) == 1
     folder = run.results.directory
     if folder.suffix == ".partial":

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.answer.incident import list_periods
 from feitian_sim.experiments.answer.requests import collect_loads, measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
@@ -215,7 +215,7 @@ def trace_repair(run: Tables) -> Series:
     """Return the steps of the bytes per second that repairs wrote."""
     windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
     rates = copy_rate(run, "repair", windows)
-    repairs = [period for period in build_timeline(run).periods if period.effect is Effect.REPAIR]
+    repairs = [period for period in list_periods(run, "pangu") if period.effect is Effect.REPAIR]
     if not repairs or CHOSEN_WINDOW_S.get() is not None:
         return step_series(windows, [rates])
     start_s = min(period.start_s for period in repairs)
