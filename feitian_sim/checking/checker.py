@@ -85,6 +85,8 @@ class Checker:
         return {f"{invariant.id}/{name}": count for invariant in evaluating for name, count in invariant.excused.items()}
 
     def _must_evaluate(self, invariant: Invariant) -> bool:
+        if invariant.is_incidental:
+            return False
         return not invariant.exercised_by or any(part in self._parts for part in invariant.exercised_by)
 
     @property

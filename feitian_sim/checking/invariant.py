@@ -70,6 +70,8 @@ class Invariant:
     needs: ClassVar[tuple[str, ...]] = ()
     #: With any of these it is certain to be evaluated; empty: as ``needs``.
     exercised_by: ClassVar[tuple[str, ...]] = ()
+    #: Whether no part of a scenario makes its evaluation certain. Then a check passes without evaluating it.
+    is_incidental: ClassVar[bool] = False
     #: Fault kinds, one of which a check must draw for it to be evaluated; empty: none is needed.
     after_faults: ClassVar[tuple[str, ...]] = ()
     #: What to change in a scenario in which it is never evaluated; empty: :meth:`advice` derives it from ``needs``.

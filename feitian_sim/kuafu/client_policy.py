@@ -22,10 +22,11 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, Ratio, Stream, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Simulation, Stream, StrictModel, written
 from feitian_sim.kernel.settings.knobs import GivingUp, OneOf, Times
 from feitian_sim.kernel.settings.marks import Recovery
 from feitian_sim.kernel.settings.types import WithOwnPolicy
+from feitian_sim.kuafu.facts import RequestTimedOut
 
 Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 
@@ -132,6 +133,11 @@ class ClientPolicyConfig(WithOwnPolicy):
     def gives_up_early(self) -> bool:
         """Whether an operation that could be retried may fail before its deadline."""
         return any(key is not None for key in (self.attempts, self.retry_budget, self.circuit_breaker, self.policy))
+
+    def report_timeout(self, sim: Simulation, service: str, until_ns: int) -> None:
+        """Tell the checker that a request to ``service`` with the deadline ``until_ns`` fails for lack of an answer."""
+        longest_ns = 3 * self.backoff_max // 2 if self.jitter == "proportional" else self.backoff_max
+        sim.trace(RequestTimedOut, service, until_ns, longest_ns, self.gives_up_early)
 
     def build(self, stream: Stream) -> ClientPolicy:
         """The policy of one client process, which draws its jitter from ``stream``."""

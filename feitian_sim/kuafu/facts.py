@@ -284,3 +284,17 @@ class ResultReceived(Fact):
 
     answer: object
     error: str
+
+
+@fact("kuafu.request_timed_out", canonical=False, detail=True)
+class RequestTimedOut(Fact):
+    """A client of ``service`` has failed a request for lack of an answer. ``until_ns``: the request's own deadline.
+
+    ``longest_backoff_ns``: the longest pause that the client's policy can draw. ``may_give_up``: whether the policy also
+    limits the attempts, by a count, a budget, a circuit breaker or a user's class.
+    """
+
+    service: str
+    until_ns: int
+    longest_backoff_ns: int
+    may_give_up: bool

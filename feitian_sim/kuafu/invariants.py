@@ -155,6 +155,30 @@ class EndsByItsDeadline(Invariant):
                 self.violate(now_ns, f"request {number} of {load} has not ended; its deadline was {until_ns} ns")
 
 
+class NoEarlyTimeouts(Invariant):
+    """KF8: no request times out before its own deadline, even if it waits for a lookup that it shares with others.
+
+    This covers the clients of Kuafu, Pangu, Fuxi's services, OTS, OSS, ECS, RDS, ODPS and ACE. Nuwa's operations have no
+    deadline. A client does not start a backoff that would end after the deadline, so it may fail one backoff earlier.
+    """
+
+    id = "KF8"
+    name = "kuafu.no-early-timeouts"
+    needs = ("rpc", "pangu", "fuxi")
+    is_incidental = True
+    claim = "a request times out only when its own deadline leaves no time for another attempt"
+    remedy = "a request must time out: shorten a client's deadline, and set no attempts, retry budget or circuit breaker"
+
+    @on("kuafu.request_timed_out")
+    def _timed_out(self, now_ns: int, fact: facts.RequestTimedOut) -> None:
+        if fact.may_give_up:
+            return
+        self.evaluated += 1
+        left_ns = fact.until_ns - now_ns
+        if left_ns > fact.longest_backoff_ns:
+            self.violate(now_ns, f"a request to {fact.service} timed out {left_ns / 1e9:.3f} s before its deadline")
+
+
 class CreditsAreConserved(Invariant):
     """KF3: bytes in flight stay within the flow-control window, and all credits are returned."""
 
@@ -415,6 +439,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         AtMostOnce(),
         RepliesMatch(),
         EndsByItsDeadline(),
+        NoEarlyTimeouts(),
         CreditsAreConserved(),
         NoStarvation(context.config),
         StreamsKeepTheirOrder(),

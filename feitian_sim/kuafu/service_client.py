@@ -178,6 +178,7 @@ class ServiceCaller:
 
     def _never_known(self, call: ServiceCall) -> None:
         if not call.attempts and not call.over:
+            self._policy.config.report_timeout(self._endpoint.sim, call.target, call.until_ns)
             self._end(call, CallError("deadline", call.target, "its servers did not become known in time"))
 
     def _try(self, call: ServiceCall, addresses: tuple[str, ...]) -> None:
@@ -239,6 +240,8 @@ class ServiceCaller:
             policy.failed(now_ns)
             if now_ns < call.until_ns:
                 pause_ns = policy.pause_ns(now_ns, call.until_ns, call.attempts, call.pause_ns)
+            if pause_ns is None:
+                policy.config.report_timeout(self._endpoint.sim, call.target, call.until_ns)
         else:
             policy.succeeded(now_ns)
         if not error.may_have_run and call.error is not None and call.error.may_have_run:

@@ -174,13 +174,18 @@ class ServiceClient:
             # Otherwise a client that may not retry would never find a partition that has moved.
             self._read()
         if is_sent:
-            requested.done(error, requested.tries)
+            self._fail(requested, error)
         else:
             self._fail_unsent(requested, error)
 
     def _fail_unsent(self, requested: _PendingRequest, error: Answered | None) -> None:
         delay_ns = max(0, min(_LOCAL_FAILURE_NS, requested.until_ns - self.sim.now))
-        self.owner.call_later(delay_ns, requested.done, error, requested.tries)
+        self.owner.call_later(delay_ns, self._fail, requested, error)
+
+    def _fail(self, requested: _PendingRequest, error: Answered | None) -> None:
+        if error is None:
+            self._config.report_timeout(self.sim, self._app, requested.until_ns)
+        requested.done(error, requested.tries)
 
     def _recheck(self, requested: _PendingRequest) -> None:
         timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._waited_too_long, requested)
@@ -189,7 +194,7 @@ class ServiceClient:
 
     def _waited_too_long(self, requested: _PendingRequest) -> None:
         if self._waiting.pop(requested, None) is not None:
-            requested.done(None, requested.tries)
+            self._fail(requested, None)
 
     def _read(self) -> None:
         if self._is_reading:

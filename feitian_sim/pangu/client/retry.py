@@ -126,7 +126,7 @@ class RetryState:
         if since_ns is None:
             self._pause_ns = self._policy.backoff_ns(self._streak, self._pause_ns)
             if self._sim.now + self._pause_ns >= self._until_ns:
-                raise PanguError(reason)
+                raise self._time_out(reason)
         else:
             self.failed_at(since_ns)
             self._pause_ns = self._next_attempt(reason, self._streak)
@@ -158,9 +158,13 @@ class RetryState:
         self._policy.failed(self._sim.now)
         pause_ns = self._policy.pause_ns(self._sim.now, self._until_ns, self._failures, self._pause_ns, streak=streak)
         if pause_ns is None:
-            raise PanguError(reason)
+            raise self._time_out(reason)
         self._counters.retries += 1
         return pause_ns
+
+    def _time_out(self, reason: str) -> PanguError:
+        self._policy.config.report_timeout(self._sim, "pangu", self._until_ns)
+        return PanguError(reason)
 
     def reset_backoff(self) -> None:
         """Reset the backoff after a preparatory step, such as locating a chunk; this is not yet progress."""

@@ -143,6 +143,7 @@ class MasterCaller:
             raise self._reject(
                 message, errors.overloaded, f"{self._service.upper()} is overloaded, or the circuit breaker is open"
             )
+        self._config.report_timeout(sim, self._service, until_ns)
         raise errors.error(errors.timeout, f"no master of {self._service.upper()} has answered in time")
 
     def _reject(self, message: object, code: str, text: str) -> ServiceError:

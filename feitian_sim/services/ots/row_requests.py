@@ -249,7 +249,8 @@ class RowRequests:
     def _lookup_late(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
         if operation in self._waiting.get(table, ()):
             del self._waiting[table][operation]
-            op, _, done, _ = operation
+            op, _, done, until_ns = operation
+            self._config.report_timeout(self._sim, self.instance, until_ns)
             self._sim.blame(self._name_lookup(table))
             self._fail(op, table, _error(None), done)
 
@@ -263,7 +264,9 @@ class RowRequests:
                     self._with_schema(op, schema, start, done, until_ns)
                 return
             result = OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}")
-        for op, _, done, _ in waiting:
+        for op, _, done, until_ns in waiting:
+            if result.code == TIMEOUT:
+                self._config.report_timeout(self._sim, self.instance, until_ns)
             self._fail(op, table, result, done)
 
     # For operations in flight

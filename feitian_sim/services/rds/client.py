@@ -228,6 +228,8 @@ class DatabaseClient:
                 (policy.failed if error.code in (*_FAILURES, UNKNOWN_OUTCOME) else policy.succeeded)(sim.now)
                 next_ns = policy.pause_ns(sim.now, until_ns, attempts, pause_ns) if error.code in RETRIABLE else None
                 if next_ns is None:
+                    if error.code == SERVER_LOST:
+                        policy.config.report_timeout(sim, "rds", until_ns)
                     raise
                 if op is not None:
                     sim.trace(TryFailed, self.database, op, error.code)
@@ -286,6 +288,7 @@ class DatabaseClient:
             # This repeats no work, so neither attempts nor the retry budget limit it.
             pause_ns = self._policy.backoff_ns(_MANY)
             if self.sim.now + pause_ns >= until_ns:
+                self._policy.config.report_timeout(self.sim, "rds", until_ns)
                 raise RdsError(UNKNOWN_OUTCOME, "the commit status of the transaction is unknown")
             yield from self._pause(pause_ns, SERVER_LOST)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.partition_log import PartitionLog
 from feitian_sim.services.oss import objects, uploads
 from feitian_sim.services.oss.collector import Collector
@@ -358,5 +359,17 @@ MUTANTS: tuple[Mutant, ...] = (
         scenario="scenarios/check/tables.yaml",
         origin="blind-2",
         first_result=FirstResult("found", 1, "tables", "FX7L"),
+    ),
+    Mutant(
+        "OWN-945",
+        "a request that waits for the shared read of the partition table fails after the timeout of one attempt",
+        "generic",
+        ("KF8",),
+        edit(
+            ServiceClient._recheck,
+            "max(0, requested.until_ns - self.sim.now)",
+            "self.policy.timeout_ns(self.sim.now, requested.until_ns)",
+        ),
+        scenario=_TABLES,
     ),
 )
