@@ -6,7 +6,7 @@ names of the logs that are still needed, and a *state* that covers everything be
 so the manifest may grow without bound.
 
 An append is acknowledged when Pangu has acknowledged it. Appends that arrive meanwhile go together into the next record
-(group commit).
+(group commit). After a failed append the log writes nothing more, so that the next owner never finds a gap.
 
 A checkpoint has two steps. :meth:`PartitionLog.roll` starts a new log. When everything before it is safe elsewhere,
 :meth:`PartitionLog.commit` writes a state that covers it, and the older logs are deleted.
@@ -68,6 +68,8 @@ class PartitionLog:
         self._sent: list[tuple[bytes, int, Appended]] = []
         self._sent_number = 0
         self._is_sending = False
+        # The error of the first append that has failed.
+        self._failure: PanguError | None = None
         owner.on_death(self._cut_off)
         # Callback to run as soon as no append is in flight.
         self._at_rest: Callable[[], object] | None = None
@@ -164,7 +166,7 @@ class PartitionLog:
     def append(self, value: bytes, size_bytes: int, done: Appended) -> None:
         """Append a value of ``size_bytes``; call ``done`` when the append is acknowledged or has failed.
 
-        After a failure the value may be lost.
+        After a failure the value may be lost, and all later appends and checkpoints fail with the same error.
         """
         self._waiting.append((value, size_bytes, done))
         self._send_next()
@@ -188,12 +190,16 @@ class PartitionLog:
                 break
             count, batch_bytes = count + 1, batch_bytes + size_bytes + _HEAD_BYTES
         self._sent, self._waiting = self._waiting[:count], self._waiting[count:]
+        if self._failure is not None:
+            self._ended(self._failure)
+            return
         assert self._writer is not None, "the partition is open"
         record = _pack([value for value, _, _ in self._sent])
         self._sent_number = self._writer.append_for(self._owner, batch_bytes, record, self._ended)
 
     def _ended(self, error: PanguError | None) -> None:
         """Report the outcome of the in-flight record to its callers, then send the next batch."""
+        self._failure = error
         for _, _, done in self._sent:
             done(error)
         self._sent = []
@@ -248,6 +254,8 @@ class PartitionLog:
         return name, (yield from self._pangu.create_log(self._folder + name))
 
     def _write_manifest(self, logs: Collection[str], state: bytes) -> Steps:
+        if self._failure is not None:
+            raise self._failure
         assert self._manifest is not None, "the partition is open"
         record = json.dumps(list(logs)).encode() + b"\n" + state
         yield from self._manifest.append(len(record), record)

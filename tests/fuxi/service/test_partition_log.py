@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog
+from feitian_sim.pangu.client.retry import PanguError
 from tests.support.pangu.cell_harness import CellHarness
 
 FOLDER = "/services/kv/1/"
@@ -57,6 +58,22 @@ def test_an_earlier_owner_can_add_nothing(harness):
     (error,) = append(harness, log, b"late")
     assert error.code == "fenced"
     assert harness.do(owner_of(harness, 3).open()) == [[]]
+
+
+def test_nothing_is_written_after_a_failed_append(harness):
+    """Pangu refuses a record above a quarter of a chunk, and would accept the next one."""
+    log = started(harness)
+    append(harness, log, b"a")
+    ended = []
+    log.append(b"lost", harness.config.chunk_size, ended.append)
+    for value in (b"queued", b"later"):
+        ended.extend(append(harness, log, value))
+    assert [isinstance(error, PanguError) for error in ended] == [True] * 3
+    with pytest.raises(PanguError):
+        harness.do(log.commit(b"with the lost value"))
+    heir = owner_of(harness, 2, "r2/m0")
+    assert harness.do(heir.open()) == [[b"a"]]
+    assert heir.state == b"new"
 
 
 def test_a_commit_after_a_roll_stands_for_what_was_before_it(harness):
