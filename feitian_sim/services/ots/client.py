@@ -7,8 +7,9 @@ Each row is read and written atomically, also under faults: an operation takes e
 After one of the errors in :data:`~.errors.TRANSIENT` a write may or may not have taken effect. A scan over several
 partitions shows each partition at one instant, one partition after the other.
 
-The schemas of tables are in the *catalogue*, which is a table itself. A client caches them for a limited time. So the
-rows of a deleted table can be removed after this time: no client writes to it any more.
+The schemas of tables are in the *catalogue*, which is a table itself. A client caches them for a limited time, after
+which the rows of a deleted table are removed. While the catalogue does not answer, a client continues with its expired
+schema. It may then still use a deleted table, whose rows never appear in a new table of the same name.
 """
 
 from __future__ import annotations
@@ -144,6 +145,8 @@ class TableClient:
             raise self._failed("create", name, TABLE_NOT_READY, f"the old table {name} is still being deleted")
         if len(names_in(entries.items())) >= MAX_TABLES:
             raise self._failed("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MAX_TABLES} tables")
+        # A cached schema is that of an earlier table.
+        self.rows.forget(name)
         schema = TableSchema(name, wanted.key, next_number(entry))
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), entry_of(schema), condition=unchanged(entry)))
         if code == CONDITION_FAILED:
@@ -176,8 +179,8 @@ class TableClient:
         mark = RowWrite("update", (name,), DELETED, condition=unchanged(entry))
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
-        # Wait until the cached schemas have expired and the last requests have ended.
-        yield self._sim.timeout(self._config.catalogue + self._config.deadline)
+        # Wait until the cached schemas have expired, the reads of the schema have ended, and then the last requests.
+        yield self._sim.timeout(max(self._config.catalogue, self._config.deadline) + self._config.deadline)
         count = yield from self._delete_rows(schema)
         still = unchanged({**entry_of(schema), **DELETED})
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), gone(schema), condition=still))

@@ -82,14 +82,9 @@ class OtsClientConfig(ServiceClientConfig):
         default=written("30s"),
         gt=0,
         description="Lifetime of a table's schema in a client that has read it in the catalogue, in time units; default "
-        "30s. Source: own assumption; the rows of a deleted table are removed after this time and the deadline.",
+        "30s. Source: own assumption. While the catalogue does not answer, the client continues with the expired schema. "
+        "The rows of a deleted table are removed after this time, or the deadline if that is longer, plus the deadline.",
     )
-
-    @model_validator(mode="after")
-    def _consistent(self) -> OtsClientConfig:
-        if self.catalogue < self.deadline:
-            raise ValueError("catalogue must be at least deadline: a cached schema could expire before it is used")
-        return self
 
 
 def _default_resources() -> ResourceConfig:

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, Literal, Protocol
 
 from feitian_sim.fuxi.service.client import CIRCUIT_OPEN
 from feitian_sim.fuxi.service.messages import BUSY, Answered
-from feitian_sim.kernel import Owner, Simulation, record
+from feitian_sim.kernel import Owner, Simulation, Timer, record
 from feitian_sim.runtime.service_error import denial_code
 from feitian_sim.services.ots.catalogue import CATALOGUE, schema_in
 from feitian_sim.services.ots.config import OtsClientConfig
@@ -24,6 +25,7 @@ from feitian_sim.services.ots.errors import (
     SERVER_BUSY,
     SERVER_UNAVAILABLE,
     TIMEOUT,
+    TRANSIENT,
     OtsError,
 )
 from feitian_sim.services.ots.facts import RequestFailed
@@ -108,6 +110,40 @@ class RowWrite:
     condition: Condition | None = None
 
 
+@dataclass(slots=True, eq=False)
+class _WaitingOperation:
+    """An operation that has waited for its table's schema since ``since_ns``, and must end by ``until_ns``."""
+
+    op: str
+    start: _Start
+    done: Done
+    since_ns: int
+    until_ns: int
+
+
+@dataclass(slots=True, eq=False)
+class _SchemaRead:
+    """A read of a table's schema in the catalogue, which all operations on the table share."""
+
+    since_ns: int
+    #: The operations that wait for the read, each with the timer of its deadline.
+    waiting: dict[_WaitingOperation, Timer]
+    #: Whether the catalogue is taken to be away, so that operations continue with the expired schema.
+    is_overdue: bool = False
+    #: Whether an operation has started with the expired schema. Then the read is repeated if it fails.
+    is_wanted: bool = False
+    #: Whether the client has created or deleted the table meanwhile, so that the result must not be cached.
+    is_forgotten: bool = False
+
+    def release(self) -> list[_WaitingOperation]:
+        """Remove the waiting operations, cancel their timers, and return the operations."""
+        operations = list(self.waiting)
+        for timer in self.waiting.values():
+            timer.cancel()
+        self.waiting.clear()
+        return operations
+
+
 class RowRequests:
     """Sends the row requests of one client process. ``name``: unique among all processes, past and present.
 
@@ -126,10 +162,10 @@ class RowRequests:
         self._name = name
         self._config = config
         self._requests = 0
-        # Schemas by the names of tables, and until when they may be used.
+        # Schemas by the names of tables, and when they expire.
         self._schemas: dict[str, tuple[TableSchema, int]] = {}
-        # Operations that wait for the schema of a table, with their deadlines.
-        self._waiting: dict[str, dict[tuple[str, _Start, Done, int], None]] = {}
+        # Reads of the catalogue in flight, by the names of tables.
+        self._reads: dict[str, _SchemaRead] = {}
 
     # Operations
 
@@ -209,6 +245,8 @@ class RowRequests:
     def forget(self, table: str) -> None:
         """Remove a table's schema from the cache, so that the next operation looks it up again."""
         self._schemas.pop(table, None)
+        if table in self._reads:
+            self._reads[table].is_forgotten = True
 
     def _with_schema(self, op: str, table: str | TableSchema, start: _Start, done: Done, until_ns: int | None) -> None:
         """Start an operation as soon as the table's schema is known."""
@@ -220,7 +258,7 @@ class RowRequests:
         else:
             known = self._schemas.get(table)
             if known is None or self._sim.now >= known[1]:
-                self._lookup(table, (op, start, done, until_ns))
+                self._wait_for_schema(table, _WaitingOperation(op, start, done, self._sim.now, until_ns))
                 return
             schema = known[0]
         try:
@@ -232,42 +270,84 @@ class RowRequests:
         self.count_error(op, table, error.code)
         done(error)
 
-    def _lookup(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
-        """Wait for the table's schema. All operations share one read, which may outlast the deadline of a caller."""
-        is_first, left_ns = table not in self._waiting, operation[-1] - self._sim.now
-        self._waiting.setdefault(table, {})[operation] = None
-        if left_ns < self._config.deadline:
-            self.service.owner.call_later(max(0, left_ns), self._lookup_late, table, operation)
-        if is_first:
-            self._sim.starts(self._name_lookup(table), f"the schema of {table} is being read")
-            found = partial(self._lookup_result, table, self._sim.now)
-            self._with_schema("read", CATALOGUE, _Lookup(self, [(table,)], (), found).start, found, None)
+    def _wait_for_schema(self, table: str, operation: _WaitingOperation) -> None:
+        """Wait for the table's schema. All operations share one read, and each keeps its own deadline."""
+        read = self._reads.get(table)
+        if read is not None and read.is_overdue and table in self._schemas:
+            read.is_wanted = True
+            self._continue(operation, self._schemas[table][0])
+            return
+        left_ns = max(0, operation.until_ns - self._sim.now)
+        timer = self.service.owner.timer(left_ns, self._waited_too_long, table, operation)
+        if read is None:
+            self._read_schema(table, _SchemaRead(self._sim.now, {operation: timer}))
+        else:
+            read.waiting[operation] = timer
+
+    def _read_schema(self, table: str, read: _SchemaRead) -> None:
+        self._reads[table] = read
+        if table in self._schemas and not read.is_overdue:
+            # At least half of the first operation's time remains for its own request.
+            half_ns = max(0, next(iter(read.waiting)).until_ns - self._sim.now) // 2
+            patience_ns = min(self._config.attempt_timeout or half_ns, half_ns)
+            self.service.owner.call_later(patience_ns, self._continue_with_cached, table, read)
+        self._sim.starts(self._name_lookup(table), f"the schema of {table} is being read")
+        ended = partial(self._read_ended, table)
+        self._with_schema("read", CATALOGUE, _Lookup(self, [(table,)], (), ended).start, ended, None)
 
     def _name_lookup(self, table: str) -> str:
         return self.service.name_attempt(encoded_key(CATALOGUE.prefix, (table,)))
 
-    def _lookup_late(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
-        if operation in self._waiting.get(table, ()):
-            del self._waiting[table][operation]
-            op, _, done, until_ns = operation
-            self._config.report_timeout(self._sim, self.instance, until_ns)
-            self._sim.blame(self._name_lookup(table))
-            self._fail(op, table, _error(None), done)
+    def _continue(self, operation: _WaitingOperation, schema: TableSchema) -> None:
+        self._with_schema(operation.op, schema, operation.start, operation.done, operation.until_ns)
 
-    def _lookup_result(self, table: str, since_ns: int, result: Any) -> None:
-        waiting = self._waiting.pop(table)
-        if not isinstance(result, OtsError):
-            schema = schema_in(table, result[0])
-            if schema is not None:
-                self._schemas[table] = schema, since_ns + self._config.catalogue
-                for op, start, done, until_ns in waiting:
-                    self._with_schema(op, schema, start, done, until_ns)
-                return
-            result = OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}")
-        for op, _, done, until_ns in waiting:
-            if result.code == TIMEOUT:
-                self._config.report_timeout(self._sim, self.instance, until_ns)
-            self._fail(op, table, result, done)
+    def _continue_with_cached(self, table: str, read: _SchemaRead) -> None:
+        """Stop waiting for a catalogue that does not answer, if the table's expired schema is still cached."""
+        if table in self._schemas:
+            schema, _ = self._schemas[table]
+            read.is_overdue = True
+            for operation in read.release():
+                self._continue(operation, schema)
+
+    def _waited_too_long(self, table: str, operation: _WaitingOperation) -> None:
+        del self._reads[table].waiting[operation]
+        self._sim.blame(self._name_lookup(table))
+        self._fail_waiting(table, operation, _error(None))
+
+    def _fail_waiting(self, table: str, operation: _WaitingOperation, error: OtsError) -> None:
+        if error.code == TIMEOUT:
+            self._config.report_timeout(self._sim, self.instance, operation.until_ns)
+        self._fail(operation.op, table, error, operation.done)
+
+    def _read_ended(self, table: str, result: Any) -> None:
+        read = self._reads.pop(table)
+        if isinstance(result, OtsError):
+            self._read_failed(table, read, result)
+            return
+        schema = schema_in(table, result[0])
+        if schema is None:
+            self.forget(table)
+            self._read_failed(table, read, OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}"))
+            return
+        if not read.is_forgotten:
+            self._schemas[table] = schema, read.since_ns + self._config.catalogue
+        for operation in read.release():
+            self._continue(operation, schema)
+
+    def _read_failed(self, table: str, read: _SchemaRead, error: OtsError) -> None:
+        if error.code in TRANSIENT and table in self._schemas:
+            if read.is_wanted:
+                self._read_schema(table, _SchemaRead(self._sim.now, {}, is_overdue=True))
+            self._continue_with_cached(table, read)
+            return
+        if error.code in TRANSIENT:
+            # Operations that joined the read later have time and attempts left.
+            later = [operation for operation in read.waiting if operation.since_ns > read.since_ns]
+            if later:
+                waiting = {operation: read.waiting.pop(operation) for operation in later}
+                self._read_schema(table, _SchemaRead(self._sim.now, waiting))
+        for operation in read.release():
+            self._fail_waiting(table, operation, error)
 
     # For operations in flight
 

@@ -212,6 +212,54 @@ def test_clients_share_one_look_at_the_catalogue(harness: Harness) -> None:
     assert len(harness.partitions.requested) == 9
 
 
+def read_at(harness: Harness, client: TableClient, after_s: int) -> Generator[Any, Any, tuple[Any, int]]:
+    """Read a row after a while; return the row or the error code, and the whole seconds that the read took."""
+    yield harness.sim.timeout(after_s * SECOND)
+    start_ns = harness.sim.now
+    try:
+        result: Any = yield from client.get("orders", ("a", 1))
+    except OtsError as error:
+        result = error.code
+    return result, (harness.sim.now - start_ns) // SECOND
+
+
+def read_all_at(harness: Harness, client: TableClient, *times_s: int) -> list[tuple[Any, int]]:
+    """Return the results of :func:`read_at` for reads that overlap."""
+    processes = [harness.sim.process(read_at(harness, client, time_s)) for time_s in times_s]
+    harness.sim.run_until(harness.sim.now + (max(times_s) + 100) * SECOND)
+    return [process.value for process in processes]
+
+
+def test_a_client_continues_with_its_expired_schema_while_the_catalogue_is_away(harness: Harness) -> None:
+    """Only the first read waits, for one attempt. When the catalogue is back, the client learns of a deletion."""
+    harness.fill("a")
+    harness.partitions.is_catalogue_away = True
+    assert read_all_at(harness, harness.client, 40, 50, 71, 95) == [({"n": 1}, 2), *[({"n": 1}, 0)] * 3]
+    harness.partitions.is_catalogue_away = False
+    harness.do(harness.another("other").delete_table("orders"))
+    assert harness.code(harness.client.get("orders", ("a", 1))) == "OTSObjectNotExist"
+    harness.partitions.is_catalogue_away = True
+    assert harness.code(harness.client.get("orders", ("a", 1))) == "OTSTimeout"
+
+
+def test_operations_that_share_a_lookup_keep_their_own_deadlines(harness: Harness) -> None:
+    """Each fails after its own 30 s, or succeeds if the catalogue returns before that."""
+    harness.fill("a")
+    harness.partitions.is_catalogue_away = True
+    assert read_all_at(harness, harness.another("new"), 0, 10, 29) == [("OTSTimeout", 30)] * 3
+    harness.sim.call_later(20 * SECOND, setattr, harness.partitions, "is_catalogue_away", False)
+    assert read_all_at(harness, harness.another("newer"), 0, 10) == [("OTSTimeout", 30), ({"n": 1}, 20)]
+
+
+def test_the_deadline_may_exceed_the_lifetime_of_a_schema() -> None:
+    """A deletion then waits for the slowest read of the schema, and for the requests that follow it."""
+    harness = Harness(deadline="50s", catalogue="1s")
+    harness.fill("a")
+    start_ns = harness.sim.now
+    harness.do(harness.client.delete_table("orders"))
+    assert harness.sim.now - start_ns >= 100 * SECOND
+
+
 @pytest.mark.parametrize(
     ("steps", "code"),
     [

@@ -47,7 +47,7 @@ load: [{kind: ycsb, clients: 1, LOAD}]
             "",
             "6:15: ots.tables: with the catalogue's there are 10001 partitions; at most 10000 may be",
         ),
-        ("", "client: {deadline: 1h, catalogue: 1h}", "", "client.deadline must be at most storage.dedup_window"),
+        ("", "client: {deadline: 1h}", "", "client.deadline must be at most storage.dedup_window"),
         ("", "tables: [{name: 1a}]", "", "6:16: ots.tables[0]: '1a' names no table"),
         (
             "",

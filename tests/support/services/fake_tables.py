@@ -10,6 +10,7 @@ from typing import Any
 from feitian_sim.fuxi.service.messages import Answered
 from feitian_sim.kernel import MILLISECOND, Simulation
 from feitian_sim.kuafu import CallError
+from feitian_sim.services.ots.catalogue import CATALOGUE
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig
 from feitian_sim.services.ots.messages import (
@@ -31,6 +32,7 @@ class FakePartitions:
     beside the first.
 
     ``seen``: the bounds that clients know; ``bounds`` may have more of them by now. ``silent``: nothing is answered.
+    ``is_catalogue_away``: requests to the catalogue are not answered.
     """
 
     def __init__(self, sim: Simulation, bounds: Sequence[bytes] = ()) -> None:
@@ -44,6 +46,7 @@ class FakePartitions:
         self._done: dict[tuple[str, bytes], str] = {}
         self.rejected = ""
         self.silent = False
+        self.is_catalogue_away = False
 
     def name_attempt(self, key: bytes) -> str:
         return key.hex()
@@ -70,7 +73,7 @@ class FakePartitions:
         assert write == isinstance(body, WriteRows), "only what is asked for as a write may write"
         assert size_bytes > len(key)
         self.requested.append(body)
-        if self.silent:
+        if self.silent or (self.is_catalogue_away and key.startswith(CATALOGUE.prefix)):
             self._sim.call_at(until_ns, done, None, 1)
         elif self.rejected:
             self._sim.call_later(MILLISECOND, done, Answered(False, CallError("denied", "worker", self.rejected)), 1)
