@@ -475,9 +475,8 @@ class Controller:
         def monitored(reply: AlarmsFiring) -> None:
             if not is_needed():
                 return
-            touched = dict.fromkeys([machine for past in (*rollout.past, rollout.ordered) for machine in past])
-            if alarms := concerning(reply.alarms, role, touched, rollout.started_ns):
-                self._decide(rollout, place, ", ".join(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
+            if alarms := concerning(reply.alarms, role, self._database.list_upgraded(), rollout.started_ns):
+                self._decide(rollout, place, format_list(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
             elif machines:
                 self._query_all(replace(self._database.role(role), machines=machines), partial(probed, reply))
             else:
@@ -514,7 +513,7 @@ class Controller:
             self._decide(rollout, place, f"no machine of {role} is in service to test the version")
 
     def _evaluate_failures(self, rollout: Rollout) -> None:
-        self._decide(rollout, rollout.place, ", ".join(f"{machine}: {error}" for machine, error in rollout.failures))
+        self._decide(rollout, rollout.place, format_list(f"{machine}: {error}" for machine, error in rollout.failures))
 
     def _decide(self, rollout: Rollout, place: int, found: str) -> None:
         """Decide at a gate: continue, pause, stop or roll back. With manual approval the operator decides."""

@@ -178,6 +178,11 @@ class Rollout:
         """The current batch."""
         return self.batches[self.place]
 
+    def list_restarts(self) -> list[tuple[Batch, tuple[str, ...]]]:
+        """Return the batches so far that restart processes, each with the machines that were ordered to do so."""
+        started = zip(self.batches, (*self.past, self.ordered), strict=False)
+        return [(batch, machines) for batch, machines in started if machines and not batch.role.endswith(PACKAGE)]
+
 
 @record
 class Ended:
@@ -304,6 +309,16 @@ class Database:
     def machines_affected(self) -> int:
         """The number of machines that have run a new version from the current or last rollout."""
         return len(self._hit)
+
+    def list_upgraded(self) -> tuple[str, ...]:
+        """Return the machines on which the current rollout has started a new version.
+
+        A machine that has only downloaded a package, or that was skipped because it is offline, is not among them.
+        """
+        rollout = self.rollout
+        assert rollout is not None, "there is a rollout"
+        ordered = dict.fromkeys(machine for _, machines in rollout.list_restarts() for machine in machines)
+        return tuple([machine for machine in ordered if machine in self._hit])
 
     def is_settled(self, module: str) -> bool:
         """Whether a module has the same desired version on all machines; a stopped rollout can leave a mix."""
@@ -496,11 +511,9 @@ class Database:
 
     def _rollback_batches(self, rollout: Rollout) -> tuple[Batch, ...]:
         """The rollback batches: they restore the previous versions on all touched machines, in reverse order."""
-        touched = zip(rollout.batches, (*rollout.past, rollout.ordered), strict=False)
         return tuple(
             Batch(batch.role, self.version(batch.role.partition(".")[0]), machines, len(machines), 0)
-            for batch, machines in reversed(list(touched))
-            if machines and not batch.role.endswith(PACKAGE)
+            for batch, machines in reversed(rollout.list_restarts())
         )
 
     # Snapshots

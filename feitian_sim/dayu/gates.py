@@ -1,7 +1,8 @@
 """Health gates: before a rollout continues, the controller queries Shennong (monitoring) for alarms.
 
 An alarm counts if it fired after the rollout started, and concerns an upgraded machine, a component of that machine, or
-the role that was changed. Other problems in the cluster do not stop a rollout.
+the role that was changed. Other problems in the cluster do not stop a rollout. A machine is upgraded once it has started
+a new version: a download is no upgrade.
 
 The absence of alarms is not enough: a gate opens only on evidence that the batch has run the version (:class:`Soak`). In
 a cluster without Shennong, the gate checks only that the processes are serving.
