@@ -45,6 +45,8 @@ class Load(StrictModel):
 
     #: For a kind without client processes: what decides where it runs. It rejects ``clients_on``.
     placed_by: ClassVar[str] = ""
+    #: The systems in which the load has the directory ``/NAME/``. A name that the platform uses there is rejected.
+    keeps_files_in: ClassVar[tuple[str, ...]] = ()
 
     name: str | None = Field(
         default=None,

@@ -72,7 +72,8 @@ def test_the_default_follows_the_workers_and_the_limits(table, ots, partitions: 
 def test_partitions_that_share_a_file_read_their_own_parts_of_it():
     records = Records(b"t", 10, 1, 900)
     bounds = (b"", records.key(3), records.key(5))
-    rows = InitialRows([records], bounds, [("/a", 5000), ("/b", 5000)], block_bytes=1000, splits=bounds[1:])
+    paths = {"/a": 5000, "/b": 5000}
+    rows = InitialRows([records], bounds, paths.items(), block_bytes=1000, splits=bounds[1:], own_paths=paths)
     files = [file for low in bounds for file in rows.files(low)]
     places = [(file.path, file.is_shared, rows.index(rows.meta(file, "")).place(0)) for file in files]
     assert places == [("/a", True, 0), ("/a", True, 3000), ("/b", False, 0)]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator
 
@@ -13,6 +13,8 @@ from feitian_sim.workloads.paced_config import Load
 
 class BlockHistoryLoad(Load):
     """Clients of Pangu that open the same few random access files in turn, and read and write single blocks."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["block-history"]
     over: str | None = Field(

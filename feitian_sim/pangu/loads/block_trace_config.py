@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import BeforeValidator, Field
 
@@ -15,6 +15,8 @@ from feitian_sim.workloads.traces.window import TraceWindow
 
 class BlockTraceLoad(Load):
     """Replay of a block I/O trace: each device is a random access file, and each request starts at its recorded time."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["block-trace"]
     format: Literal["msr", "mqsim", "cloudphysics"] = Field(

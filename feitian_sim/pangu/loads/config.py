@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field, model_validator
 
@@ -38,6 +38,8 @@ class ClientLoad(PacedLoad):
 
 class WriteLoad(ClientLoad):
     """A load that creates new files and writes them sequentially."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["write"]
     file_size: SizeDistribution = Field(description="Size of each file: 1GiB, or a distribution.")
@@ -81,6 +83,8 @@ class ReadLoad(ClientLoad):
 class AppendLoad(ClientLoad):
     """Record appends to a few files that all clients share."""
 
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
+
     kind: Literal["append"]
     record_size: SizeDistribution = Field(description="Size of each record: 64KiB, or a distribution.")
     files: int = Field(
@@ -117,6 +121,8 @@ class MixRatios(OperationMix, OneValue):
 class MixLoad(ClientLoad):
     """Reads, writes and appends in given proportions."""
 
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
+
     kind: Literal["mix"]
     ratios: MixRatios = Field(description="Weights: {read: 0.8, write: 0.2}.")
     file_size: SizeDistribution | None = Field(default=None, description="Needed when ratios.write is above 0.")
@@ -143,6 +149,8 @@ class MixLoad(ClientLoad):
 
 class LogHistoryLoad(Load):
     """A workload whose Pangu clients write log files and take over each other's logs mid-write."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["log-history"]
     logs: int = Field(default=1, ge=1, description="Number of log files (count); default 1.")
@@ -194,6 +202,8 @@ class FileHistoryRatios(OperationMix, OneValue):
 
 class FileHistoryLoad(HistoryLoad):
     """A load whose Pangu clients work in one directory and record their operations as a history."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["file-history"]
     ratios: FileHistoryRatios = Field(default_factory=FileHistoryRatios, description="Weights of the operations.")

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import Annotated, Any, Literal
+from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
@@ -139,6 +139,8 @@ Mix = Annotated[
 
 class OnlineLoad(PacedLoad):
     """Workload of an online service: small appends to log files, and random reads and writes of blocks."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu",)
 
     kind: Literal["online"]
     mix: Mix = Field(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +14,9 @@ from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.load_kinds import KINDS, kind_of
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.paced_config import Load, ShapedLoad
+
+#: Top-level directories of Pangu and Nuwa that the platform uses, beside those that are named after a system.
+_SHARED_DIRECTORIES = {"pangu": ("dataset", "services"), "nuwa": ("service",)}
 
 
 def load_names(loads: Sequence[Any]) -> list[str]:
@@ -47,6 +50,7 @@ def check_load(
     problems = _name_problems(position, names)
     if (kind := kind_of(load, kinds)) is not None:
         problems += scope.subsystem_problems(*kind.needs) + load.problems(scope)
+        problems += _directory_problems(load, configs)
     return problems
 
 
@@ -69,6 +73,21 @@ def _unnamed(load: Any) -> str | None:
 
 def _kind(load: Any) -> str:
     return short_kind(str(getattr(load, "kind", type(load).__name__)))
+
+
+def _directory_problems(load: Load, systems: Collection[str]) -> list[str]:
+    """Reject a name that would put the files of a load among those of the platform."""
+    name = load.name
+    if not load.keeps_files_in or name is None or name == _kind(load):
+        return []
+    is_shared = any(name in _SHARED_DIRECTORIES[system] for system in load.keeps_files_in)
+    # A part of a system may have a directory of its own, such as /shennong.monitor/.
+    if not is_shared and name.partition(".")[0] not in systems:
+        return []
+    return [
+        f"this load keeps its files in /{name}/, which is reserved for the platform: "
+        f"give the load another name, such as load-{name}"
+    ]
 
 
 def _name_problems(position: int, names: Sequence[str]) -> list[str]:

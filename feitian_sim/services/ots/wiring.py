@@ -80,7 +80,14 @@ class OtsCell:
         )
         there = [records[name] for name, table in self._tables.items() if table.records]
         reserved = [(pangu.service_file(number), size_bytes) for number, size_bytes in service_files]
-        rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block, shared)
+        rows = InitialRows(
+            tables=[*service_tables, *there],
+            bounds=bounds,
+            files=chain(reserved, files),
+            block_bytes=config.storage.block,
+            splits=shared,
+            own_paths={path for path, _ in reserved},
+        )
         self._records, self._initial = records, rows
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)

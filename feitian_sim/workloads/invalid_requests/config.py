@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
@@ -13,6 +13,8 @@ from feitian_sim.workloads.paced_config import Load
 
 class InvalidRequestsLoad(Load):
     """A tenant sends requests that a service must reject, and checks that they have had no effect."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("pangu", "nuwa")
 
     kind: Literal["invalid-requests"]
     #: A subsystem that declares ``invalid_requests``; ``scenario/load_kinds.py`` fills in the choices.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field, model_validator
 
@@ -32,6 +32,8 @@ class NuwaRatios(OperationMix, OneValue):
 
 class NuwaLoad(PacedLoad):
     """Configuration of a load whose Nuwa clients read and write the files of one directory."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("nuwa",)
 
     kind: Literal["nuwa"]
     ratios: NuwaRatios = Field(description="Weights: {get: 0.7, put: 0.3}.")
@@ -85,6 +87,8 @@ class NuwaHistoryRatios(OperationMix, OneValue):
 
 class NuwaHistoryLoad(HistoryLoad):
     """Configuration of a load whose Nuwa clients record their operations as a history."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("nuwa",)
 
     kind: Literal["nuwa-history"]
     ratios: NuwaHistoryRatios = Field(default_factory=NuwaHistoryRatios, description="Weights of the operations.")

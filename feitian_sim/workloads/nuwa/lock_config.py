@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field
 
@@ -13,6 +13,8 @@ from feitian_sim.workloads.paced_config import Load
 
 class LockLoad(Load):
     """Load whose clients repeatedly acquire a random lock, work while holding it, release it, and pause."""
+
+    keeps_files_in: ClassVar[tuple[str, ...]] = ("nuwa",)
 
     kind: Literal["lock"]
     clients: Annotated[int, Acts.DEMAND] = Field(ge=1, description="Number of clients (count).")

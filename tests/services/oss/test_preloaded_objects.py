@@ -66,7 +66,7 @@ def test_they_are_listed_and_read_like_written_objects():
             assert (got.content, got.info.etag) == (content, written.etag)
         assert store.do(client.get(bucket, "00000001", 7, 1007)).content == part_of(content, 7, 1007)
     pangu = store.platform.cell(PanguCell)
-    assert len(pangu.masters.core.context.state.namespace.names("/dataset/")) == 0, "the tables took the user's two files"
+    assert len(pangu.masters.core.context.state.namespace.names("/dataset/")) == 2, "only the user's two files"
 
 
 def test_the_invariants_hold_while_servers_die_and_shared_files_are_rewritten():

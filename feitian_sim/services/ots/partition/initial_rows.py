@@ -95,7 +95,7 @@ class InitialFile:
     table: int
     first: int
     end: int
-    #: Whether the file also holds rows of other partitions.
+    #: Whether others use the file too: other partitions, or the loads and jobs that read Pangu's dataset.
     is_shared: bool = False
 
 
@@ -105,6 +105,7 @@ class InitialRows:
     ``bounds`` lists the start keys of the initial partitions, beginning with the empty key. ``files`` lists the dataset
     files as (path, size in bytes); each partition starts a new file. Those that start at one of the ``splits`` instead
     continue in their predecessor's file, as after a split. Raises :class:`ScenarioError` if there are too few files.
+    ``own_paths`` are those of the ``files`` that exist only for these rows. All others must stay where they are.
     """
 
     def __init__(
@@ -114,6 +115,7 @@ class InitialRows:
         files: Iterable[tuple[str, int]] = (),
         block_bytes: int = 64 << 10,
         splits: Collection[bytes] = (),
+        own_paths: Collection[str] = (),
     ) -> None:
         self._tables = tuple(tables)
         self._block_bytes = block_bytes
@@ -138,15 +140,17 @@ class InitialRows:
                         )
                     until = min(end, first + rows_in_file(size_bytes, block_bytes, table.row_bytes))
                     if until > first:
-                        self._assign(InitialFile(path, number, first, until), bounds, starts)
+                        file = InitialFile(path, number, first, until, is_shared=path not in own_paths)
+                        self._assign(file, bounds, starts)
                     first = until
 
     def _assign(self, file: InitialFile, bounds: Sequence[bytes], starts: Sequence[int]) -> None:
         """Give each partition its rows of a file. ``starts``: the number of the first row at each of the ``bounds``."""
         inner = starts[bisect_right(starts, file.first) : bisect_left(starts, file.end)]
+        is_shared = file.is_shared or bool(inner)
         for first, end in pairwise([file.first, *inner, file.end]):
             low = bounds[bisect_right(starts, first) - 1]
-            self._files[low].append(InitialFile(file.path, file.table, first, end, is_shared=bool(inner)))
+            self._files[low].append(InitialFile(file.path, file.table, first, end, is_shared=is_shared))
             self._first_blocks[file.table, first] = (first - file.first) // self.rows_per_block(file.table)
 
     def expect_reads(self, table: InitialTable, keys: Iterable[bytes]) -> None:

@@ -103,7 +103,7 @@ class TableProgram:
         )
 
     def _first_state(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
-        """Move the preloaded files that hold this partition's initial rows into its folder, or snapshot them."""
+        """Put the files of this partition's initial rows into its folder: snapshot shared files, and move others."""
         files = self._initial.files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
         yield from _at_once(context, [_taken(context, file, name) for file, name in zip(files, names, strict=True)])
