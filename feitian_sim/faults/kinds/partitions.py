@@ -54,7 +54,8 @@ class NetworkPartition(Fault):
     among: str | None = Field(
         default=None,
         description="Only machines of this role are cut from each other, all others reach all: a partial partition "
-        "(Alquraan et al., OSDI 2018). Default: every machine is on some side.",
+        "(Alquraan et al., OSDI 2018). With split: link, one of the target's machines loses only the leader of this "
+        "role. Default: every machine is on some side.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -71,7 +72,9 @@ class NetworkPartition(Fault):
             raise ValueError("target goes with split only: groups name the machines themselves")
         if self.split == "racks" and self.target is not None:
             raise ValueError("split: racks separates all racks: leave target out")
-        if self.among is not None and self.split in ("racks", "ring", "bridge", "link"):
+        if self.among is not None and self.split == "link" and self.target is None:
+            raise ValueError("split: link with among needs a target: the machines of which one loses that role's leader")
+        if self.among is not None and self.split in ("racks", "ring", "bridge"):
             raise ValueError(f"among does not go with split: {self.split}: give groups, or split: one or majority")
         if self.direction != "both" and self.split in ("ring", "bridge"):
             raise ValueError(f"direction does not go with split: {self.split}: it cuts machines off in both directions")
@@ -90,6 +93,8 @@ class NetworkPartition(Fault):
             return [unknown("role", self.among, tuple(where.roles))]
         if self.groups is not None:
             return _group_problems(self.groups, where)
+        if self.split == "link" and self.among is not None:
+            return []
         names = where.servers if self.target is None else candidates(self.target, self.unit, where)
         if self.split == "link" and (role := self._leader_role) in where.roles:
             if len(where.roles[role]) == 1:
@@ -105,7 +110,10 @@ class NetworkPartition(Fault):
         return (self.target.leader if self.target is not None else None) or ""
 
     def with_peers(self, names: tuple[str, ...], context: FaultContext) -> tuple[str, ...]:
-        """Add the running followers after the leader, if one of their links is to be cut."""
+        """If a link of a leader is to be cut, return the leader and then the candidates for the other end."""
+        if self.split == "link" and self.among is not None:
+            leader = context.leader(self.among)
+            return () if leader is None else (leader, *(name for name in names if name != leader))
         if self.split == "link" and self._leader_role and names:
             return (*names, *context.followers(self._leader_role))
         return names
@@ -121,7 +129,7 @@ class NetworkPartition(Fault):
         if self.split == "racks":
             return (_SIDES.join(where.racks),)
         if self.split == "link":
-            leader = names[:1] if self._leader_role else ()
+            leader = names[:1] if self._leader_role or self.among else ()
             rest = names[len(leader) :]
             drawn = sorted(stream.permutation(len(rest)).tolist()[: 2 - len(leader)])
             return (_SIDES.join((*leader, *(rest[position] for position in drawn))),)
@@ -152,7 +160,7 @@ class NetworkPartition(Fault):
         where = context.places()
         is_link = self.split == "link"
         named = [(name,) for name in target.split(_SIDES)] if is_link else _sides_of(target, where)
-        if self.among is not None:
+        if self.among is not None and not is_link:
             members = where.roles.get(self.among, {})
             named = [tuple(name for name in side if name in members) for side in named]
         sides = [[context.datacenter.machine(name) for name in side] for side in named]

@@ -41,6 +41,17 @@ def test_only_the_link_from_the_present_leader_to_a_running_follower_is_cut(dire
     assert not cut()
 
 
+def test_a_machine_loses_only_the_leader_of_another_role() -> None:
+    faults = f"[{{{LINK}, among: nuwa.server, target: {{machine: r4/m0}}}}]"
+    platform = build(load_text(f"{HEAD}nuwa: {{servers: 3}}\nfaults: {faults}"))
+    platform.sim.run_until(4 * SECOND)
+    leader = platform.context.leaders["nuwa.server"]()
+    network = platform.datacenter.network
+    pairs = permutations(platform.datacenter.machines, 2)
+    cut = {(source.name, target.name) for source, target in pairs if not network.reachable(source, target)}
+    assert cut == {(leader, "r4/m0"), ("r4/m0", leader)}
+
+
 def test_a_link_without_a_second_end_is_reported() -> None:
     faults = (
         "[{kind: process-kill, at: 2999ms, target: {follower: nuwa.server, mode: all}},"
@@ -58,7 +69,7 @@ def test_a_link_without_a_second_end_is_reported() -> None:
     [
         ("target: {leader: nuwa.server}", "but it has one server"),
         ("target: {machine: r0/m0}", "it needs 2 machines"),
-        ("among: nuwa.server", "among does not go with split: link"),
+        ("among: nuwa.server", "split: link with among needs a target"),
     ],
 )
 def test_a_link_that_cannot_exist_is_rejected(rest: str, error: str) -> None:
