@@ -31,9 +31,14 @@ load:
   - {kind: rds-append, name: late-lists, database: bank, table: lists, clients: 1, operations: 6, keys: 4, think: 10ms, pause: 1ms, start: 26s}
   - {kind: rds-rows, name: late-items, database: bank, table: items, clients: 1, operations: 5, think: 10ms, read: 1, write: 0, read_replica: 1, start: 26s}
 
-# The primary is slow to learn that its log is durable, and dies: its log then has records that the standby never got.
 faults:
+  # The primary is slow to learn that its log is durable, and dies: its log then has records that the standby never got.
   - {kind: network-delay, at: 4s, duration: 800ms, delay: 60ms, target: {leader: rds.agent}}
   - {kind: machine-crash, at: 4800ms, duration: 300ms, target: {leader: rds.agent}}
+  # The standby's host loses the master of ECS and the primary, so its superseded boot writes nothing and meets no fence.
+  # That boot still campaigns when the primary dies.
+  - {kind: network-partition, at: 9s, duration: 7s, split: link, among: ecs.master, target: {follower: rds.agent}}
+  - {kind: network-partition, at: 9s, duration: 7s, split: link, target: {leader: rds.agent}}
+  - {kind: process-kill, at: 14s, restart_after: 1500ms, target: {role: rds.primary}}
 
 check: {seeds: 10, keep_faults: true, faults_until: 16s, converge: 10s}

@@ -13,6 +13,7 @@ pangu:
 ots: null
 ecs:
   servers: 3
+  first_leader: {rack: r2}  # not beside Fuxi's leader, so that a host can lose one and keep the other
   session: 800ms
   flavours:
     small: {cores: 1, memory: 64MiB}
@@ -27,7 +28,7 @@ ecs:
   hosts:
     resources: {cpu: 3, memory: 512MiB}
     heartbeat: 300ms
-    lease: 1800ms  # longer than a failover of the masters, so that instances keep running
+    lease: 1800ms  # longer than a failover of the masters, so that commands and copies continue
     timeout: 2700ms
   migration: {downtime: 20ms, rounds: 5}
   client: {deadline: 8s}
@@ -49,8 +50,14 @@ load:
   # Nobody changes or deletes these, so only ECS can start them again.
   - {kind: ecs-instances, name: steady, program: history, image: tiny, flavours: {small: 1}, clients: 2, lifetime: 1m}
 
+# Hosts lose only the master. It gives up their instances, which keep running beside their next boots.
+faults:
+  - {kind: network-partition, at: 3s, duration: 4500ms, split: link, among: ecs.master, target: {role: ecs.host, busy: true}}
+  - {kind: network-partition, at: 7500ms, duration: 4500ms, split: link, among: ecs.master, target: {role: ecs.host, busy: true}}
+
 check:
   seeds: 10
+  keep_faults: true
   profile: swarm
   faults_until: 12s
   converge: 8s

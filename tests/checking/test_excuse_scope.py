@@ -98,10 +98,10 @@ def _unreadable(path: str) -> trace.DamageSurveyed:
 def _lost_block(prefix: str, name: str, file: str, crashed: str) -> list[Any]:
     """A block is written to a server on A, a machine crashes, and the next client reads the old value."""
     return [
-        *(1, _fact(f"{prefix}_opened", holder="a", path=name, is_new=True), _written_to(file, A)),
+        *(1, _fact(f"{prefix}_opened", holder="a", path=name, is_new=True, fence=""), _written_to(file, A)),
         _fact(f"{prefix}_sent", holder="a", path=name, number=1, first=0, contents="new"),
         *(2, _fact(f"{prefix}_written", holder="a", path=name, number=1), 3, _crash(crashed)),
-        *(4, _fact(f"{prefix}_opened", holder="b", path=name, is_new=False)),
+        *(4, _fact(f"{prefix}_opened", holder="b", path=name, is_new=False, fence="")),
         *(6, _fact(f"{prefix}_read", holder="b", path=name, started_ns=5 * SECOND, first=0, contents="(zeros)")),
     ]
 

@@ -94,7 +94,7 @@ def test_an_outage_counts_from_the_pause_of_the_host() -> None:
             "ecs.instance_running": ("time_s instance boot host", running),
             "ecs.migrated": ("time_s instance target error", [(5.0, "b", "h2", "")]),
             "ecs.host_reachability": ("time_s host is_unreachable", changes),
-            "ecs.instance_down": ("time_s instance boot reason", [(60.0, "a", 1, "lease")]),
+            "ecs.instance_down": ("time_s instance boot reason", [(60.0, "a", 1, "superseded")]),
         },
     )
     assert [found[f"ecs.outage_s.{name}"] for name in ("count", "open", "max", "mean")] == [2, 0, 25, 14]

@@ -459,11 +459,15 @@ class BlocksRead(Fact):
 
 @fact("pangu.blocks_opened", canonical=False, detail=True)
 class BlocksOpened(Fact):
-    """A client has opened a random access file; ``is_new``: it has created it."""
+    """A client has opened a random access file; ``is_new``: it has created it.
+
+    ``fence``: the directory that names the client's generation, if any. Later generations sort after earlier ones.
+    """
 
     holder: str
     path: str
     is_new: bool
+    fence: str = ""
 
 
 @fact("pangu.drain_status", canonical=False, detail=True)

@@ -91,8 +91,8 @@ class HostsConfig(StrictModel):
     lease: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("12s"),
         gt=0,
-        description="Time without an answer after which a host stops its instances by itself, since they may start "
-        "elsewhere, in time units; default 12s. Source: above a failover of the masters.",
+        description="Time without an answer after which a host accepts no commands and abandons its copies of disks, "
+        "while its instances keep running; in time units; default 12s. Source: above a failover of the masters.",
     )
 
     evacuation_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
@@ -112,10 +112,10 @@ class HostsConfig(StrictModel):
         return ResourceConfig(cpu=cores, memory=written(format_size(max(1, memory_bytes))))
 
     @model_validator(mode="after")
-    def _stops_before_it_is_dead(self) -> HostsConfig:
+    def _lease_ends_before_it_is_dead(self) -> HostsConfig:
         if self.timeout < self.lease + 2 * self.heartbeat:
             raise ValueError(
-                "timeout must be at least lease and two heartbeats: an instance could run on two hosts at a time"
+                "timeout must be at least lease and two heartbeats: a host that counts as dead could still obey commands"
             )
         return self
 

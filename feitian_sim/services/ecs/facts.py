@@ -43,8 +43,8 @@ class InstanceRunning(Fact):
 class InstanceDown(Fact):
     """A running or booting instance has gone down.
 
-    ``reason``: stopped, host-died, lease (its host was cut off), moved (to boot on another host), fenced (another host
-    has opened its disks), or a description of the failure.
+    ``reason``: stopped, host-died, superseded (the master gave it up while its host was cut off), moved (to boot on
+    another host), or a description of the failure, such as that another host has opened its disks.
     """
 
     instance: str
@@ -320,11 +320,15 @@ class DiskCreated(Fact):
 
 @fact("ecs.disk_opened", canonical=False, detail=True)
 class DiskOpened(Fact):
-    """A guest program starts to use a disk. ``holder`` identifies this use by one boot of a VM."""
+    """A guest program starts to use a disk. ``holder`` identifies this use by one boot of a VM.
+
+    ``fence``: the directory that names the generation of this use. Later generations sort after earlier ones.
+    """
 
     holder: str
     path: str
     is_new: bool
+    fence: str = ""
 
 
 @fact("ecs.disk_sent", canonical=False, detail=True)

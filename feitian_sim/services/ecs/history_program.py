@@ -2,10 +2,12 @@
 
 It reads a disk as soon as it is attached, and after each boot. Then it reads, writes and flushes a few blocks, one after
 the other, and computes in between. Every value is written once, so a read identifies the write that it observed.
+Now and then it rests, and then writes to a segment that it has not used: a superseded boot meets no fence until then.
 """
 
 from __future__ import annotations
 
+from itertools import cycle
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Steps, Stream
@@ -21,6 +23,11 @@ _RUNS = ((0, 3), (255, 2))
 _CHECK_NS = 50 * MILLISECOND
 #: Longest computation between two operations.
 _THINK_NS = 150 * MILLISECOND
+#: Length of a rest, and the share of operations that follow one.
+_REST_NS = 700 * MILLISECOND
+_REST_SHARE = 0.05
+#: The blocks that it writes after its rests, in turn. With chunks of 1 MiB each is in a file of its own.
+_DISTANT_BLOCKS = range(512, 8192, 256)
 
 
 class HistoryProgram(IdleProgram):
@@ -59,11 +66,12 @@ class _DiskUser:
         self._disk = disk
         self._name = name
         self._writes = 0
+        self._distant_blocks = cycle(_DISTANT_BLOCKS)
 
     def run(self) -> Steps:
         """Use the disk until it fails."""
         draw = self._sim.stream("ecs.history", self._name, "choice")
-        self._sim.trace(facts.DiskOpened, self._name, self._disk.path, False)
+        self._sim.trace(facts.DiskOpened, self._name, self._disk.path, False, self._disk.fence)
         # After a clean stop, migration or detachment, no crash excuses a lost write.
         self._disk.on_release = lambda: self._sim.trace(facts.DiskFlushed, self._name, self._disk.path, self._sim.now)
         try:
@@ -80,7 +88,10 @@ class _DiskUser:
 
     def _next(self, draw: Stream) -> Steps:
         choice, (first, count) = draw.uniform(), _RUNS[draw.integer(len(_RUNS))]
-        if choice < 0.5:
+        if choice < _REST_SHARE:
+            yield self._sim.timeout(_REST_NS)
+            yield from self._write(next(self._distant_blocks))
+        elif choice < 0.5:
             yield from self._write(first + draw.integer(count))
         elif choice < 0.8:
             yield from self._read(first, count)

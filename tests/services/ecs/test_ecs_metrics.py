@@ -30,7 +30,7 @@ def test_an_outage_lasts_until_the_program_runs_again():
             (10.0, "a", "host-died"),
             (15.0, "a", "host-died"),
             (20.0, "b", "stopped"),
-            (30.0, "a", "lease"),
+            (30.0, "a", "superseded"),
             (40.0, "c", "host-died"),
             (90.0, "d", "host-died"),
         ],

@@ -75,6 +75,13 @@ def test_two_boots_of_an_instance_run():
         Oracle(instances.OneBootRuns()).notify(started("i", 1, "r0/m0"), started("i", 2, "r1/m0"))
 
 
+def test_a_boot_that_the_log_has_given_up_may_run_beside_the_next():
+    evaluate = Oracle(instances.OneBootRuns())
+    evaluate.notify(started("i", 1, "r0/m0"), facts.InstanceRecorded("i", 2, "r1/m0"), started("i", 2, "r1/m0"))
+    with pytest.raises(InvariantViolated, match="boot 2 of i runs on r1/m0, and boot 3 on r2/m0"):
+        evaluate.notify(started("i", 3, "r2/m0"))
+
+
 def test_a_paused_host_runs_nothing_until_it_continues():
     evaluate = Oracle(instances.OneBootRuns())
     evaluate.notify(started("i", 1, "r0/m0"), paused("r0/m0"), started("i", 2, "r1/m0"), resumed("r0/m0"))
@@ -103,6 +110,14 @@ def test_the_holder_of_before_cannot_write():
         evaluate.notify(facts.DiskSent("i#1/1", "d", 2, 0, "b"), facts.DiskWritten("i#1/1", "d", 2))
 
 
+def test_a_host_that_learns_late_of_its_opening_is_not_the_holder():
+    evaluate = Oracle(instances.OneHostWrites())
+    evaluate.notify(facts.DiskOpened("i#2/1", "d", False, "/2/"), facts.DiskOpened("i#1/1", "d", False, "/1/"))
+    evaluate.notify(facts.DiskSent("i#2/1", "d", 1, 0, "a"), facts.DiskWritten("i#2/1", "d", 1))
+    with pytest.raises(InvariantViolated, match="i#1/1 wrote to d after i#2/1 had opened it"):
+        evaluate.notify(facts.DiskSent("i#1/1", "d", 1, 0, "b"), facts.DiskWritten("i#1/1", "d", 1))
+
+
 # EC3
 
 
@@ -119,6 +134,14 @@ def test_more_instances_than_a_host_can_bear(more: dict[str, int]):
     evaluate.notify(started("i", 1, "r0/m0"), started("j", 1, "r0/m0"), ended("j", 1, "r0/m0"))
     with pytest.raises(InvariantViolated, match="instances on r0/m0 have"):
         evaluate.notify(started("k", 1, "r0/m0", **more))
+
+
+def test_a_boot_that_was_given_up_takes_room_but_does_not_count_in_its_group():
+    evaluate = hosts()
+    evaluate.notify(started("i", 1, "r0/m0", group="g", per_rack=1), facts.InstanceRecorded("i", 1, ""))
+    evaluate.notify(started("i", 2, "r0/m1", group="g", per_rack=1))
+    with pytest.raises(InvariantViolated, match="instances on r0/m0 have"):
+        evaluate.notify(started("k", 1, "r0/m0", cores=3))
 
 
 def test_a_host_that_gets_smaller_than_its_instances():
@@ -151,7 +174,7 @@ def read(path: str, first: int, contents: str) -> Fact:
 
 
 def test_what_was_flushed_survives_a_crash():
-    evaluate = Oracle(instances.DisksAreAsWritten())
+    evaluate = Oracle(instances.DisksAreAsWritten(instances.OneBootRuns()))
     evaluate.notify(facts.DiskOpened("i#1/1", "d", False), *written("i#1/1", 1, 0, "a"))
     evaluate.notify(facts.DiskFlushed("i#1/1", "d", evaluate.now_ns), *written("i#1/1", 2, 0, "b"))
     evaluate.notify(*_SERVER_CRASH, facts.DiskOpened("x#1/1", "d", False))
@@ -230,10 +253,21 @@ def test_a_boot_that_no_log_has():
 
 
 def test_a_disk_is_taken_from_an_instance_that_runs():
-    evaluate = Oracle(instances.DisksStay())
+    evaluate = Oracle(instances.DisksStay(instances.OneBootRuns()))
     evaluate.notify(*(facts.DiskFailed("i", 1, "r0/m0", code, "") for code in ("", "full")))
     with pytest.raises(InvariantViolated, match="boot 1 of i on r0/m0 has lost a disk: it is open for j"):
         evaluate.notify(facts.DiskFailed("i", 1, "r0/m0", "fenced", "it is open for j"))
+
+
+def test_only_a_boot_that_was_given_up_may_lose_its_disk_or_read_it_late():
+    boots = instances.OneBootRuns()
+    evaluate = Oracle(boots, instances.DisksStay(boots), instances.DisksAreAsWritten(boots))
+    evaluate.notify(facts.InstanceRecorded("i", 2, "r1/m0"), facts.DiskOpened("j#1/1", "d", False))
+    evaluate.notify(facts.DiskFailed("i", 1, "r0/m0", "fenced", ""), facts.DiskRead("i#1/1", "d", SECOND, 0, "a"))
+    with pytest.raises(InvariantViolated, match="boot 2 of i on r1/m0 has lost a disk"):
+        evaluate.notify(facts.DiskFailed("i", 2, "r1/m0", "fenced", ""))
+    with pytest.raises(InvariantViolated, match="i#2/1 read d after j#1/1 had opened it"):
+        evaluate.notify(facts.DiskRead("i#2/1", "d", SECOND, 0, "a"))
 
 
 # EC6 and EC7: healed after 1 s, with a bound of 2 s

@@ -94,20 +94,6 @@ def test_when_a_host_dies_its_instances_start_elsewhere_with_their_disks():
     assert recovered["instance"] == name
 
 
-def test_a_host_that_is_cut_off_stops_its_instances_before_they_start_elsewhere():
-    harness = EcsHarness()
-    (name,) = harness.do(harness.user().run("t-small"))
-    guest = harness.guest(name)
-    machine = guest.machine
-    others = [peer for peer in harness.platform.datacenter.machines if peer is not machine]
-    harness.platform.datacenter.network.partition([[machine], [*others, *harness.platform.datacenter.client_machines]])
-    harness.run(12.5)
-    assert not guest.owner.alive, "its host has had no answer for a lease"
-    assert len(harness.facts("ecs.instance_placed")) == 1, "the master waits longer"
-    harness.run(60)
-    assert harness.host_of(name) != machine.name
-
-
 def test_the_next_master_continues_with_all_instances():
     harness = EcsHarness()
     user = harness.user()

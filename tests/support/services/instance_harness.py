@@ -21,7 +21,7 @@ class InstanceHarness:
     """A cell whose hosts and images are there, and a client. ``settings``: keys of the scenario, as ``key=value``."""
 
     def __init__(self, *settings: str) -> None:
-        self.platform = Platform(load(_SCENARIO, ["load=[]", "check.ties=false", *settings]), 0)
+        self.platform = Platform(load(_SCENARIO, ["load=[]", "faults=[]", "check.ties=false", *settings]), 0)
         self.sim = self.platform.sim
         self.cell: EcsCell = self.platform.context.cell(EcsCell)
         self.client: InstanceClient = self.cell.client(self.platform.datacenter.client_machines[0], "tenant")

@@ -62,8 +62,6 @@ JUSTIFIED: dict[str, str] = {
     "OT2": "FX7L sees a partition that nobody serves (OWN-300) first; this one judges what clients get for the rows they ask",
     "OS2": "FX7L sees OWN-300 first; without it this one finds that bug in check/objects, by what clients get",
     "RD5": "RG2 sees a database without a primary (OWN-410) before a client gives up; this one judges what clients get",
-    "EC2": "EC1 sees two hosts of an instance (EC-01), and EC4 a stale disk (EC-08), first; no planted bug has reached this one. "
-    "It judges the fencing itself, and is played in tests/services/ecs/test_instance_invariants.py",
     "EC8": "it finds EC-07 first from some beginnings; from the others the master fails (G5) when it vacates that host",
     "EC7": "it finds EC-12 first from most beginnings, and EC6 from the others",
     "NW6b": "it finds NW-25 and CL-01 first from most beginnings; from the others their later effects show first",

@@ -174,8 +174,9 @@ def _throttle(call: IncomingCall) -> None:
 
 def _hello(term: Term, call: IncomingCall) -> None:
     host = term.controller.registry.hello(call.message, term.controller.now_ns)
+    superseded = term.controller.find_superseded(call.message)
     # Reply before the first command of this session.
-    call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns))
+    call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns, superseded))
     term.controller.compare(host, call.message)
 
 

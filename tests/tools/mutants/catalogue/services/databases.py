@@ -193,6 +193,16 @@ MUTANTS: tuple[Mutant, ...] = (
         _DATABASES,
     ),
     _m(
+        "RD-22",
+        "a member is promoted without a write to its disk, which a later boot has taken",
+        "found here, unplanted",
+        ("RD1", "RD3", "RD7"),
+        edit(Member._take_over, "yield from storage.confirm_disk()", "pass"),
+        _DATABASES,
+        # The check's own faults lead there, and random ones mostly break their sequence.
+        profile="none",
+    ),
+    _m(
         "RD-04",
         "a primary goes on without its lease",
         "generic",

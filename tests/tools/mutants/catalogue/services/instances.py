@@ -7,10 +7,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from feitian_sim.pangu.master.block_requests import BlockRequests
 from feitian_sim.services.common.answer_log import RecordedAnswers
 from feitian_sim.services.common.record_log import RecordLog
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.host.server import EcsHost
+from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
 from feitian_sim.services.ecs.master.host_registry import HostRegistry
@@ -24,18 +26,6 @@ _INSTANCES = "scenarios/check/instances.yaml"
 
 _HERE = "scenarios/check/instances.yaml"
 _m = Mutant
-
-
-def _lease_without_end(patch: Patch, hit: Hit) -> None:
-    end_all = EcsHost._end_all
-
-    def ended(self: EcsHost, reason: str) -> None:
-        if reason != "lease":
-            end_all(self, reason)
-        elif self.guests:
-            hit()
-
-    patch.setattr(EcsHost, "_end_all", ended)
 
 
 def _same_boot_again(patch: Patch, hit: Hit) -> None:
@@ -231,8 +221,10 @@ def _arriving_instance_is_not_counted(patch: Patch, hit: Hit) -> None:
 
 
 MUTANTS: tuple[Mutant, ...] = (
-    _m("EC-01", "a host that is cut off does not stop its instances", "CloudStack #2890, #2984", ("EC1", "EC2"),
-       _lease_without_end, _HERE),
+    _m("EC-40", "Pangu lets a superseded boot open segments", "CloudStack #2890, #2984", ("EC2", "EC4", "EC10"),
+       edit(BlockRequests._check_fence, "if fence:", "if False:"), _HERE),
+    _m("EC-41", "a boot uses its disk before it has taken over all segments", "CloudStack #2722", ("EC2", "EC4"),
+       edit(ThinFile.take_over, "list(self._segments)", "[]"), _HERE),
     _m("EC-02", "an instance has the same boot number on its next host", "Nova, robustify-evacuate", ("EC1", "EC6", "EC7", "EC5"),
        _same_boot_again, _HERE),
     _m("EC-03", "the switch of a migration is answered before it is in the log", "OpenNebula #7662", ("EC9", "EC1"),
