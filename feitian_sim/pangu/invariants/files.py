@@ -193,6 +193,12 @@ class ReplicasComeBack(Invariant):
         self._closed_ns[fact.chunk] = now_ns
         self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
+    @on("pangu.record_chosen")
+    def _recorded(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+        # A chunk of a random access file is sealed when it is created, and has the same time to get its replicas.
+        if fact.op == "blocks":
+            self._closed_ns.setdefault(fact.chunk, now_ns)
+
     @on("pangu.chunk_status")
     def _on_report(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         if now_ns - self._closed_ns.get(fact.chunk, 0) < self._bound_ns:
