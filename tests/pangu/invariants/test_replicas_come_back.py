@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
@@ -49,3 +51,10 @@ def test_what_is_outside_the_core_alone_was_not_to_be_lost_if_it_was_promised(or
     oracle.notify("r3/m0", promised=False)
     with pytest.raises(InvariantViolated, match="chunk 7 is held by r3/m0 alone"):
         oracle.notify("r3/m0")
+
+
+def test_a_new_chunk_of_a_random_access_file_has_time_to_get_its_replicas(oracle: _Oracle):
+    created = SimpleNamespace(op="blocks", chunk=7)
+    oracle.invariant.subscriptions()["pangu.record_chosen"](8_900_000_000, created)
+    oracle.notify("r0/m0 r1/m0")
+    assert not oracle.invariant.evaluated
