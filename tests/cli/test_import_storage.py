@@ -151,3 +151,21 @@ def test_hdfs_cannot_use_the_space_of_other_files(tmp_path: Path):
     scenario = load_imported(import_hdfs([CASES / "hdfs-non-dfs.txt"]), tmp_path)
     capacities = [kind.machine.capacity_bytes for _, kind in scenario.cluster.inventory.named()]
     assert min(capacities) == pytest.approx(1484779454 + 127717777408)
+
+
+def create_table_with_down_disk(sizes: str) -> str:
+    """Four hosts have one disk with 30 groups each. osd.3 is down and in, so it lists these ``sizes`` and no groups."""
+    lines = ["ID CLASS WEIGHT REWEIGHT SIZE RAW USE AVAIL %USE VAR PGS STATUS TYPE NAME"]
+    lines.append("-1 4.0 - 3.0 TiB 1.5 TiB 1.5 TiB 50.00 1.00 - root default")
+    for number in range(4):
+        listed, state = (sizes, "0 down") if number == 3 else ("1.0 TiB 0.5 TiB 0.5 TiB 50.00 1.00", "30 up")
+        lines.append(f"{-2 - number} 1.0 - {listed} - host h{number}")
+        lines.append(f"{number} hdd 1.0 1.0 {listed} {state} osd.{number}")
+    return "\n".join(lines)
+
+
+@pytest.mark.parametrize("sizes", ["1.0 TiB 0.5 TiB 0.5 TiB 50.00 1.00", "0 B 0 B 0 B 0 0"], ids=["sized", "unsized"])
+def test_the_groups_of_a_down_disk_are_unknown_and_not_absent(sizes: str, tmp_path: Path):
+    imported = import_text(create_table_with_down_disk(sizes), tmp_path)
+    assert imported.scenario["pangu"]["placement"]["groups"] == 4 * 30 / 3
+    assert "backfill" not in str(imported.assumed)

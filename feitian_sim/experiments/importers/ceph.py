@@ -138,6 +138,7 @@ def import_ceph(
         scheme = redundancy or Replication(3)
         takes = [_create_take(buckets, disks, device_class, scheme, failure_domain)]
         _account_for_rule(takes[0], buckets, disks, redundancy, failure_domain, result)
+        _estimate_down_groups([disks[number] for number in _located(takes, buckets, disks, device_class)], result)
     # Two hosts of one name would count as too few hosts.
     _check_places(buckets, _located(takes, buckets, disks, device_class), takes, damage)
     if _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report)) and reported_tree:
@@ -337,10 +338,26 @@ def _list_devices(layout: Layout, disks: dict[int, Disk], members: dict[str, lis
     return devices
 
 
+def _estimate_down_groups(disks: Sequence[Disk], result: Imported) -> None:
+    """Give groups to the OSDs of a tree that are down, by their used bytes. Ceph lists 0, whatever they hold."""
+    unknown = [disk for disk in disks if disk.down and disk.used and not disk.groups]
+    listed = [disk for disk in disks if disk.groups]
+    listed_bytes = sum(disk.used or 0 for disk in listed)
+    if not unknown or not listed_bytes:
+        return
+    groups_per_byte = sum(disk.groups for disk in listed) / listed_bytes
+    for disk in unknown:
+        disk.groups = min(MAX_DISK_GROUPS, round(groups_per_byte * (disk.used or 0)))
+    result.assumed.append(
+        f"OSDs that are down list no placement groups, so theirs ({sum(disk.groups for disk in unknown):,}) are "
+        f"estimated from their used bytes: {some(disk.name for disk in unknown)}."
+    )
+
+
 def _add_missing_copies(
     records: dict[int, BucketRecord], disks: dict[int, Disk], kept: dict[int, Disk], result: Imported
 ) -> None:
-    """Add the share of the OSDs of a tree that are in, but list no size, to the used bytes of the others."""
+    """Add the share of the OSDs of a tree that are in, but list no size, to the bytes and groups of the others."""
     in_tree = {item for record in records.values() for item in record.items}
     silent = [disk for number, disk in disks.items() if number in in_tree and disk.unused == UNKNOWN_SIZE]
     if silent:
@@ -349,6 +366,7 @@ def _add_missing_copies(
         )
         for disk in kept.values():
             disk.used = factor * (disk.used or 0)
+            disk.groups = round(factor * disk.groups)
         names = some(disk.name for disk in silent)
         result.assumed.append(f"{names} will be out. Their copies, by their weight, add {factor - 1:.1%} to the others.")
 
