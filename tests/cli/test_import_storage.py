@@ -84,8 +84,9 @@ def test_a_truncated_table_is_rejected_with_its_line(text: str, message: str, tm
         ("".join(TABLE.splitlines(True)[:-4]), r"tree.txt:2: the SIZE of root default"),
         (TABLE.replace(" 4    hdd", " 3    hdd"), r"tree.txt:9: the ID 3 is also in line 8"),
         (TABLE.replace("79.78", "179.78"), r"tree.txt:8: expected at most 100 in the column %USE; found 179.78"),
+        (TABLE.replace("4.5 TiB  2.8", "4.5 TiB  9.8", 1), r"tree.txt:4: expected at most the SIZE .* found 9.8 TiB"),
     ],
-    ids=["without a disk", "without a host", "with a disk twice", "overfull"],
+    ids=["without a disk", "without a host", "with a disk twice", "overfull", "with more used than its size"],
 )
 def test_a_table_that_contradicts_itself_is_rejected_with_its_line(text: str, message: str, tmp_path: Path):
     with pytest.raises(ScenarioError, match=message):

@@ -19,7 +19,9 @@ _NUMBER = r"\d{1,15}(?:\.\d{1,15})?"
 #: A row, before and after the column PGS, which old releases lack.
 _ROW_START = (
     rf"\s*(?P<id>-?\d{{1,9}})\s+(?:(?P<device_class>[^\d\s]\S*)\s+)?(?P<weight>{_NUMBER})\s+(?P<reweight>-|{_NUMBER})\s+"
-    rf"(?P<size>{_NUMBER}) ?(?P<unit>[kKMGTPE]?)i?B?\s.*\s(?P<percent>{_NUMBER}|-?nan)\s+(?:{_NUMBER}|-?nan)\s+"
+    rf"(?P<size>{_NUMBER}) ?(?P<unit>[kKMGTPE]?)i?B?\s"
+    rf"(?:\s*(?P<used_text>(?P<used>{_NUMBER}) ?(?P<used_unit>[kKMGTPE]?)i?B?)(?=\s))?"
+    rf".*\s(?P<percent>{_NUMBER}|-?nan)\s+(?:{_NUMBER}|-?nan)\s+"
 )
 _ROW_END = r"\s*(?:(?P<status>up|down|destroyed)\s+)?(?:osd\.\d+|(?P<type>[a-zA-Z]\S*) (?P<name>\S+))\s*"
 #: A row of ``ceph osd tree``, which has no sizes. It ends with the primary affinity.
@@ -94,11 +96,21 @@ def _check_rows(rows: list[tuple[int, re.Match[str]]], path: Path) -> None:
 
 
 def _check_sizes(rows: list[tuple[int, re.Match[str]]], nodes: list[dict[str, Any]], path: Path) -> None:
-    """Raise ScenarioError for a bucket that is larger than its rows. Unlike its weight, its size follows a filter."""
+    """Raise ScenarioError for an OSD that uses more than its size, or a bucket that is larger than its rows.
+
+    Unlike its weight, the size of a bucket follows a filter.
+    """
     max_kib = {}
-    for (_, row), node in zip(rows, nodes, strict=True):
+    for (number, row), node in zip(rows, nodes, strict=True):
         size_kib, step_kib = _read_size(row)
         max_kib[node["id"]] = size_kib + step_kib
+        if row["used"] and not row["type"]:
+            used_kib, used_step_kib = _convert_to_kib(row["used"], row["used_unit"])
+            if used_kib - used_step_kib > max_kib[node["id"]]:
+                raise ScenarioError(
+                    f"{path}:{number}: expected at most the SIZE of {node['name']} as its used space; found "
+                    f"{row['used_text'].strip()}"
+                )
     for (number, row), node in reversed(list(zip(rows, nodes, strict=True))):
         size_kib, step_kib = _read_size(row)
         if "children" in node and size_kib - step_kib > sum(max_kib[child] for child in node["children"]):
@@ -110,8 +122,13 @@ def _check_sizes(rows: list[tuple[int, re.Match[str]]], nodes: list[dict[str, An
 
 def _read_size(row: re.Match[str]) -> tuple[float, float]:
     """Return the column SIZE and the value of its last digit, in KiB."""
-    unit_kib = 1024.0 ** "KMGTPE".find(row["unit"].upper() or "B")
-    return float(row["size"]) * unit_kib, unit_kib * 0.1 ** len(row["size"].partition(".")[2])
+    return _convert_to_kib(row["size"], row["unit"])
+
+
+def _convert_to_kib(digits: str, unit: str) -> tuple[float, float]:
+    """Return a size and the value of its last digit, in KiB. ``unit`` is a letter such as ``G``, or empty for bytes."""
+    unit_kib = 1024.0 ** "KMGTPE".find(unit.upper() or "B")
+    return float(digits) * unit_kib, unit_kib * 0.1 ** len(digits.partition(".")[2])
 
 
 def _link(rows: list[re.Match[str]]) -> list[dict[str, Any]]:
