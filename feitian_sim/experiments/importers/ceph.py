@@ -212,6 +212,7 @@ def import_ceph(
     result.present = describe_state(
         disks=listed_disks,
         covered=_locate_all(takes, buckets, listed_disks, device_class),
+        kept=list(kept.values()),
         pool=chosen,
         fill_ratio=None if layout.raw_bytes is None else layout.raw_bytes / sum(disk.capacity for disk in kept.values()),
         other_disks=_list_other_disks(report, pools, buckets, listed_disks, kept, layout),

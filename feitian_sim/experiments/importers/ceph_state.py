@@ -62,6 +62,7 @@ class _Objects(NamedTuple):
 def describe_state(
     disks: Mapping[int, Disk],
     covered: Mapping[int, Location],
+    kept: Sequence[Disk],
     pool: ChosenPool | None,
     fill_ratio: float | None,
     other_disks: Sequence[OtherDisks],
@@ -69,6 +70,7 @@ def describe_state(
     """Return the state of the ``covered`` disks, which include those that are out. ``pool`` is None for a tree.
 
     ``disks`` are as the dump lists them. ``fill_ratio`` is that of the covered disks once healed; None if it is unknown.
+    ``kept`` are the disks of the scenario, to which the verdicts on losses apply.
     """
     own = [disks[number] for number in sorted(covered)]
     down = [disk for disk in own if disk.down]
@@ -103,8 +105,10 @@ def describe_state(
     if any(disk.down or not disk.reweight for disk in others):
         details.append(f"Elsewhere in the cluster, {_describe_absent(others)}.")
     hardware = _describe_disks(own)
-    subject = f"the {hardware}" if pool is None else f"pool {pool.name:.60}"
-    scope = subject if pool is None else f"{subject}, on {hardware}"
+    subject = f"the {_describe_disks(kept)}" if pool is None else f"pool {pool.name:.60}"
+    if pool is None and len(kept) < len(own):
+        subject = f"the remaining {_describe_disks(kept)}"
+    scope = f"the {hardware}" if pool is None else f"{subject}, on {hardware}"
     return PresentState(
         subject=subject,
         headline=f"Present state of {scope}: {_describe_absent(own)}.",
