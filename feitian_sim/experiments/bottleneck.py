@@ -6,11 +6,17 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from operator import itemgetter
 
+from feitian_sim.kernel.measures.intervals import merged
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.pangu.metrics import bottleneck as pangu
+from feitian_sim.pangu.metrics.recovery import find_risk_periods_s
 from feitian_sim.pangu.recovery.repair_limits import DELAY, DISK_SPACE, LIMITS, NO_TARGET, SERVERS, WAITS, Limit
+from feitian_sim.replog.metrics import list_leaderless
 
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
 MAX_ELECTION_S = 10.0
+#: The Paxos groups without which nothing is detected or repaired.
+_REPAIR_GROUPS = ("nuwa", "pangu.masters")
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,18 +53,30 @@ def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     return _name_limits((limit, share)) if share > running_ratio and limit.key else None
 
 
-def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
+def measure_degraded_without_majority_s(tables: Tables) -> float:
+    """Return the seconds in which data was degraded while Nuwa or Pangu's masters had no majority."""
+    outages = merged(
+        (start_s, min(end_s, tables.duration_s))
+        for group in _REPAIR_GROUPS
+        for start_s, end_s in list_leaderless(tables, group)
+        if min(end_s, tables.duration_s) - start_s > MAX_ELECTION_S
+    )
+    starts_s, ends_s = find_risk_periods_s(tables).T
+    return float(sum((ends_s.clip(*outage) - starts_s.clip(*outage)).sum() for outage in outages))
+
+
+def detection_bottleneck(values: Mapping[str, float], *, without_majority_s: float) -> Bottleneck | None:
     """Return what kept repair from working, if that was over half of the time with reduced redundancy.
 
     Nothing is detected or repaired without a master. Its absence is no bottleneck if repair would have waited anyway.
+    ``without_majority_s`` is the result of :func:`measure_degraded_without_majority_s`.
     """
     if not (at_risk_s := values.get("pangu.time_at_risk_s", 0.0)):
         return None
     shares = [(limit, values.get(pangu.metric_id(limit), 0.0)) for limit in pangu.RISK_LIMITS]
     undetected = sum(share for _, share in shares)
     waiting = sum(values.get(pangu.metric_id(LIMITS[number]), 0.0) for number in (NO_TARGET, SERVERS, DISK_SPACE, DELAY))
-    leaderless_s = values.get("replog.leaderless_s.max", 0.0)
-    leaderless = min(1.0, leaderless_s / at_risk_s) if leaderless_s > MAX_ELECTION_S else 0.0
+    leaderless = min(1.0, without_majority_s / at_risk_s)
     delays_detection = undetected > 0.5 and leaderless > undetected / 2
     halts_repair = leaderless > 0.5 and waiting < 0.5
     if delays_detection or halts_repair:

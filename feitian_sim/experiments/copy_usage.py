@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from feitian_sim.experiments.bottleneck import detection_bottleneck
+from feitian_sim.experiments.bottleneck import detection_bottleneck, measure_degraded_without_majority_s
 from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Activity, Remark, Usage, select_used
 from feitian_sim.hardware.resources import RESOURCE_TYPES
 from feitian_sim.kernel import SECOND
@@ -248,7 +248,7 @@ def _describe_wait(subject: str, limit: int, waited_s: float, run: MeasuredRun) 
 
 
 def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
-    if found := detection_bottleneck(run.values):
+    if found := detection_bottleneck(run.values, without_majority_s=measure_degraded_without_majority_s(run.tables)):
         is_unfinished = math.inf in find_risk_periods_s(run.tables)
         period = "the time degraded until the run ended" if is_unfinished else "the time degraded"
         text = f"Of {period}, {100 * found.share:.0f} % was due to {found.resource}"

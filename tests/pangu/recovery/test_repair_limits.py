@@ -92,14 +92,24 @@ def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(rep
     values = {
         "pangu.time_at_risk_s": 420.0,
         "pangu.risk_limit_detection_ratio": 0.05,
-        "replog.leaderless_s.max": 300.0,
         f"pangu.repair_limit_{repair_limit}_ratio": 1.0,
     }
-    assert (detection_bottleneck(values) is not None) == is_named
+    assert (detection_bottleneck(values, without_majority_s=300.0) is not None) == is_named
 
 
 def test_detection_has_the_share_that_the_timeline_shows() -> None:
     values = {"pangu.time_at_risk_s": 1e3, "pangu.risk_limit_detection_ratio": 0.57, "pangu.risk_limit_scan_ratio": 0.24}
-    found = detection_bottleneck(values)
+    found = detection_bottleneck(values, without_majority_s=0.0)
     assert found.share == pytest.approx(0.81)
     assert (found.key, *found.other_keys) == ("pangu.heartbeat.timeout", "pangu.heartbeat.scan")
+
+
+@pytest.mark.parametrize(("crash_at", "is_named"), [("1s", False), ("9s", True)])
+def test_a_lost_majority_is_named_only_if_data_is_degraded_meanwhile(crash_at: str, is_named: bool) -> None:
+    """A chunk server is away for 3 s, before or while the masters are away from 8 s to the end."""
+    target = "{role: pangu.chunkserver, machine: r2/m0}"
+    server = f"{{kind: process-kill, at: {crash_at}, restart_after: 3s, target: {target}}}"
+    masters = "{kind: process-kill, at: 8s, restart_after: 1h, target: {role: pangu.master, mode: all}}"
+    result = run_three("explicit", f"faults=[{server}, {masters}]", "duration=30s", "pangu.dataset.bytes=64MiB")
+    assert result.metrics["pangu.time_at_risk_s"] > 0
+    assert ("nuwa.servers" in list_shown_keys(result, "repair")) == is_named

@@ -126,8 +126,9 @@ def check_limit(trial: Trial) -> Iterator[Finding]:
 def _limit_keys(run: Run) -> dict[str, str]:
     """Return the scenario key of each bottleneck, by its subject."""
     load = busiest_resource.load_bottleneck(run.metrics) if run.loaded.scenario.load else None
+    without_majority_s = bottleneck.measure_degraded_without_majority_s(run.result.tables)
     limits = {
-        "time at risk": bottleneck.detection_bottleneck(run.metrics),
+        "time at risk": bottleneck.detection_bottleneck(run.metrics, without_majority_s=without_majority_s),
         "repair": bottleneck.repair_bottleneck(run.metrics),
         "load": load if load and load.share >= _SATURATED else None,
     }
