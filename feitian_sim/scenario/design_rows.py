@@ -186,7 +186,7 @@ def _list_rows() -> Iterator[DesignRow]:
         "from `pangu` to `hdfs`, one of three replicas moves. Added machines get their share of the data; other disks, "
         "another code or another chunk size need all data to be written. A change of the number of replicas keeps the "
         "number of placement groups of the scenario as written. Later moves of `pangu.rebalance` do not count. If the "
-        "amount cannot be computed, as for many custom policies, the cell is an upper bound: up to 100 %, or more "
+        "amount cannot be computed, as for many custom policies, the cell is an upper bound: all of the data, or more "
         "with added replicas.",
     )
     yield DesignRow(

@@ -231,15 +231,17 @@ def test_a_run_whose_time_stands_still_is_stopped():
     assert (finding.invariant, finding.time_ns) == ("G8", 1000)
 
 
-def test_a_file_that_was_moved_out_of_the_dataset_is_in_the_tree_of_the_next_master():
-    """OTS renames its preloaded files."""
+def test_a_preloaded_file_that_was_moved_is_in_the_tree_of_the_next_master():
+    """OTS renames the preloaded files of the table in which OSS keeps its objects."""
     text = """
 name: moved
 duration: 20s
 cluster: {racks: 4, machines_per_rack: 2}
 pangu: {dataset: {bytes: 64MiB, file_size: 32MiB}}
 fuxi: {}
-ots: {workers: 2, tables: [{name: usertable, records: 1000, partitions: 2}]}
+ots: {workers: 2}
+oss: {servers: 2}
+load: [{kind: objects, clients: 1, start: 19s, objects: 20, size: 50kB}]
 faults: [{kind: process-kill, at: 8s, target: {leader: pangu.master}}]
 check: {keep_faults: true, profile: none, invariants: [PG8T]}
 """

@@ -191,7 +191,7 @@ MATRIX = dict([
             bandwidth=MIGRATES, start=9, end=25),
     # The kinds of transactions differ 50-fold in length, so all runs must time the same ones.
     loading(RDS % "{kind: tpcc, warehouses: 10}", "rds-oltp", f"database: db, {ONE}, limit: 8, terminal_waits: false, start: 30s",
-            metric("rds.transaction_latency_s.mean"), bandwidth=SMALL, start=30, end=36),
+            metric("rds.transaction_latency_s.mean"), bandwidth=SMALL, nic=SMALL, start=30, end=36),
     loading(RDS % "{kind: bank}", "rds-bank", f"database: db, {FEW}, start: 30s", metric("rds.transaction_latency_s.mean"),
             **COORDINATION, start=30, end=36),
     loading(RDS % "{kind: bank}, tables: [{name: lists}]", "rds-append", f"database: db, table: lists, pause: 0s, {FEW}, start: 30s",
