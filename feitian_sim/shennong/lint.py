@@ -134,7 +134,7 @@ def silences_outlast_sampling(scenario: LintContext) -> Iterator[Problem]:
 
 
 def some_rule_is_in_force(scenario: LintContext) -> Iterator[Problem]:
-    """Warn of monitoring that has no alarm rule in force."""
+    """Warn of monitoring that has no active alarm rule."""
     config = scenario.config(ShennongConfig)
     if config is None or not scenario.is_valid(("shennong",)):
         return

@@ -89,6 +89,7 @@ def test_there_is_no_line_with_quiet_or_in_a_log(quiet: bool, is_terminal: bool,
     monkeypatch.setattr("feitian_sim.cli.progress.showing_status", lambda *_: pytest.fail("a line is shown"))
     with showing_step("working", quiet):
         pass
+    assert ERASE not in terminal.getvalue()
 
 
 def test_a_terminal_gets_the_styles_of_a_report_but_no_other_escape_sequence() -> None:

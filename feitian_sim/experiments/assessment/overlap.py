@@ -93,7 +93,7 @@ def match_patterns(view: ClusterView, old_servers: Ints, new_servers: Ints) -> f
         return int(common[linear_sum_assignment(common, maximize=True)].sum())
 
     # A row without any piece has the pattern of a piece.
-    kept = np.array([[count_common(one, other) if one else 0 for other in new] for one in old])
+    kept = np.array([[count_common(before, after) if before else 0 for after in new] for before in old])
     return _solve_transport(coo_array(kept), np.array(list(old.values())), np.array(list(new.values())))
 
 

@@ -251,7 +251,7 @@ def _count_kept_in_sets(old: Layout, new: Layout, new_numbers: Ints, stream: Str
     if old_sets.is_complete and new_sets.is_complete and (kept := match_sets(old_sets, new_sets)) is not None:
         return kept
     if _has_same_hardware(old, new, new_numbers):
-        # Scattered data fills the nearest sets evenly. The way back moves the same pieces.
+        # Scattered data fills the nearest sets evenly. The reverse change moves the same pieces.
         for scattered, restricted in ((old, new), (new, old)):
             if _is_scattered(scattered) and _is_built_in(restricted):
                 nearest = _count_nearest(restricted, scattered.disks[_sample_rows(scattered, stream)].astype(np.int64))

@@ -90,7 +90,7 @@ def assess_designs(
     reasons = dict(study.rejected)
     earlier_phase = context.phase
     try:
-        context.phase = "placing today's design"
+        context.phase = "placing the current design"
         for first in (point for point in points if point not in study.rejected):
             folder = _locate(context, first) / "assumptions"
             choose = partial(_choose_assumptions, is_alone=len(points) == 1)
@@ -282,7 +282,7 @@ def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any
     if request.switch_from is not None:
         from feitian_sim.experiments.assessment.switch import measure_switch
 
-        notify("comparing its layout with today's")
+        notify("comparing its layout with the current one")
         switch = measure_switch(_get_today(load_spec(request.switch_from), notify), design)
     document = dump_record(_Result(assessment=assessment, switch=switch))
     return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}
