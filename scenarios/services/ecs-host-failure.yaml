@@ -5,8 +5,7 @@ description: >-
   Sixty instances write to their disks, spread over the racks. After 60 s a host crashes, after 130 s a rack loses power.
   The master declares a host dead after 18 s without a heartbeat. Then its instances boot on other hosts in 4 s, with their
   disks, which are files of Pangu: each reads again all that it had flushed. When the rack is down some boot later, because
-  they read their image from a server that is down too, or are sent to a host of the same rack first. A boot also takes
-  over all segments of its disk, so it waits for the rack if one of them has a single replica outside it.
+  they read their image from a server that is down too, or are sent to a host of the same rack first.
 seed: 31
 duration: 200s
 sample_every: 1s
@@ -37,5 +36,5 @@ faults:
 
 expect:
   - ecs.outage_s.open == 0
-  - ecs.outage_s.max < 50s  # the 40 s without power, and a boot
+  - ecs.outage_s.max < 40s  # no boot waits for the rack: 18 s to detect, timeouts of 6 s at its servers, and the boot
   - ecs.flushed_lost_count == 0

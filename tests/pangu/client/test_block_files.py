@@ -195,6 +195,28 @@ def test_p13_a_replica_that_fails_is_left_out_and_replaced_while_the_client_writ
     assert all(table == dict(sorted(expected.items())) for table in replicas.values())
 
 
+@pytest.mark.parametrize("is_written_before", [False, True], ids=["created", "written"])
+def test_p13_a_replica_is_not_replaced_on_the_silent_server_that_was_left_out(is_written_before: bool):
+    """The master declares the server dead only after 15 minutes, and would repeat a failed copy after 30 s."""
+    harness = CellHarness(
+        racks=4, per_rack=1, dataset=None, chunk_size="1MiB", placement="random", repair={"delay": "0s"}
+    )
+    master = harness.cell.masters.machine
+    client = harness.client(master.name)
+    paths = [f"/v{number}" for number in range(8)]
+    creations = [client.create_blocks(path, MIB) for path in paths]
+    files = harness.do(*creations) if is_written_before else []
+    victim = next(machine for machine in harness.machines.machines if machine is not master)
+    victim.crash("a test")
+    harness.do(*([file.write(0, BLOCK) for file in files] if is_written_before else creations))
+    harness.run(harness.sim.now / SECOND + 15)
+    assert harness.table("pangu.repair")
+    assert not harness.table("pangu.repair_failed")
+    for path in paths:
+        (chunk,) = harness.chunks(path)
+        assert sum(harness.machine(server).up for server in harness.holders(chunk)) == 3
+
+
 def test_p13_a_replica_that_restarts_gets_again_what_it_has_forgotten():
     harness = CellHarness(**QUICK)
     file = opened(harness, client=harness.client("r4/m1"))
