@@ -16,6 +16,8 @@ _DIGITS = 3
 _MAX_WRITTEN_OUT = 1e12
 #: Shorter times are easier to compare in seconds than in fractions of minutes.
 _MAX_IN_SECONDS = 299.5
+#: From this multiple of its unit on, a value is rounded to four digits.
+_MAX_MULTIPLE = 999.5
 _PREFIXES = ((1e15, "P"), (1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, ""))
 #: The multiples of each unit, largest first.
 _SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
@@ -84,19 +86,29 @@ def format_seconds(seconds: float | None) -> str:
 def choose_scale(values: Sequence[float | None], unit: str) -> tuple[float, str]:
     """Return the factor and the name of the one multiple of ``unit`` that suits a row or column of values.
 
-    It is that of the smallest positive value, unless the largest is over a thousand times that.
+    It is that of the smallest positive value, unless the largest is over a thousand times that. The largest of some
+    durations has at most three digits: ``14.7 s``, not ``14,729 ms``.
     """
     sizes = [abs(value) for value in values if value and math.isfinite(value)]
     size = max(min(sizes), max(sizes) / 1000) if sizes else 0.0
-    if unit == "s" and 0.1 <= size < 1 <= max(sizes):
-        size = 1.0
-    return _scale(size, _ALIASES.get(unit, unit))
+    scale = _scale(size, _ALIASES.get(unit, unit))
+    if unit == "s" and sizes:
+        larger = [other for other in reversed(_SCALES[unit]) if other[0] >= scale[0]]
+        return next((other for other in larger if max(sizes) < _MAX_MULTIPLE * other[0]), larger[-1])
+    return scale
 
 
 def format_row(values: Sequence[float | None], unit: str) -> list[str]:
-    """Format the values of a row or column as :func:`format_quantity` does, but all in one multiple of ``unit``."""
+    """Format the values of a row or column as :func:`format_quantity` does, but all in one multiple of ``unit``.
+
+    Only a duration below a thousandth of that multiple has its own.
+    """
     factor, name = choose_scale(values, unit)
-    return [format_in_scale(value, factor, name) for value in values]
+    texts = []
+    for value in values:
+        is_tiny = unit == "s" and value is not None and 0 < abs(value) < factor / 1000
+        texts.append(format_seconds(value) if is_tiny else format_in_scale(value, factor, name))
+    return texts
 
 
 def format_labelled(label: str, values: Sequence[float | None], unit: str) -> list[str]:

@@ -37,7 +37,7 @@ SCENARIO = {
     "expect": ["pangu.chunks_lost == 0"],
 }
 #: The elements that reach beyond the window, and the tables that need a scroll bar.
-FIND_CUT_OFF = """() => [...document.querySelectorAll('.card, .scroll, header, .sheet > svg, .tile b, .rack')]
+FIND_CUT_OFF = """() => [...document.querySelectorAll('.card, .scroll, header, .sheet > svg, .tile b, .rack, .tp-name')]
     .filter((each) => each.getBoundingClientRect().right > innerWidth || each.scrollWidth > each.clientWidth + 1)
     .map((each) => each.outerHTML.slice(0, 200))"""
 

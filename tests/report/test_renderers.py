@@ -65,6 +65,12 @@ def test_a_row_has_one_unit():
     assert format_row([125, 900], "s") == ["125 s", "900 s"]
 
 
+def test_no_duration_of_a_row_has_four_digits_or_a_power_of_ten():
+    assert format_row([14.729, 0.0701], "s") == ["14.7 s", "0.0701 s"]
+    assert format_row([3750, 3576, 71_520], "s") == ["1.04 h", "0.993 h", "19.9 h"]
+    assert format_row([14.729, 5e-5, 0], "s") == ["14.7 s", "50 µs", "0 s"]
+
+
 class NewKind(Run):
     name: ClassVar[str] = "new"
     report: ClassVar[str] = f"{__name__}:build_new_report"

@@ -69,6 +69,21 @@ def test_only_values_that_vary_have_a_panel_and_latencies_share_a_unit(tmp_path:
     assert {axes.get_ylim()[0] for axes in drawing.axes if axes.get_yscale() == "linear"} == {0}
 
 
+@pytest.mark.slow
+def test_the_time_degraded_has_one_panel(tmp_path: Path):
+    scenario = {
+        "name": "repair",
+        "duration": "40s",
+        "cluster": {"racks": 4, "machines_per_rack": 1, "machine": {"disks": 1}},
+        "pangu": {"heartbeat": {"timeout": "10s"}, "repair": {"delay": "0s"}, "dataset": {"bytes": "256MiB"}},
+        "faults": [{"kind": "machine-loss", "at": "5s", "target": {"machine": "r3/m0"}}],
+        "sweep": {"pangu.repair.rate": ["20MB/s", "80MB/s"]},
+    }
+    titles = list_texts(sweep(scenario, tmp_path).plot("sweep"))
+    assert [title for title in titles if "degraded" in title] == ["Pangu: Time degraded (s)"]
+    assert any("repair of chunks" in title for title in titles)
+
+
 def test_show_chooses_the_panels_that_vary(tmp_path: Path):
     scenario = QUEUE | {"show": ["faults.injected_count", f"{RESPONSE}.p99"], "variants": CORES}
     drawing = sweep(scenario, tmp_path).plot("sweep")

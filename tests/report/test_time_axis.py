@@ -106,6 +106,16 @@ def test_a_stall_keeps_its_length_and_causes_no_spike(stalls_s, width_s):
     assert rates.max() <= 21
 
 
+@pytest.mark.parametrize("resume_s", [75, 200], ids=["stall", "end of the load"])
+def test_bursts_of_answers_cause_no_spike_before_a_pause(resume_s):
+    """Eight clients get their answers at about the same time, twice a second."""
+    times_s = (np.arange(0.1, 100, 0.5)[:, None] + 0.003 * np.arange(8)).ravel()
+    times_s = times_s[(times_s < 60) | (times_s > resume_s)]
+    windows = fit_edges_to_stalls(edges(100, 2), times_s)
+    rates = counts(times_s, windows) / np.diff(windows)
+    assert rates[windows[:-1] < 59] == pytest.approx(16, rel=0.05)
+
+
 def test_random_arrivals_keep_regular_bins():
     times_s = np.sort(np.random.default_rng(1).uniform(0, 100, 300))
     assert fit_edges_to_stalls(edges(100, 2), times_s).tolist() == edges(100, 2).tolist()

@@ -191,6 +191,7 @@ def test_names_fit_a_resized_plot_and_cover_no_other_name_or_line(page: Any, wid
         Span(kind=SpanKind.LINE, label=f"disk r{time_s}/m0/d0 fails", start_s=time_s, end_s=time_s) for time_s in times_s
     ]
     spans += [Span(kind=SpanKind.SHADED, label="a long name " * 20, start_s=45, end_s=55)]
+    spans += [Span(kind=SpanKind.LINE, label="oss.server@r3/m1 killed (process stopped) " * 2, start_s=48, end_s=48)]
     spans += [Span(kind=SpanKind.TICK, label="crash", start_s=time_s, end_s=time_s) for time_s in range(100)]
     show(page, [create_drawing(Series(np.array([0.0, 100]), np.ones(2)), spans=spans)])
     page.set_viewport_size({"width": width, "height": 900})
@@ -198,7 +199,8 @@ def test_names_fit_a_resized_plot_and_cover_no_other_name_or_line(page: Any, wid
     boxes = page.locator(".tp-name, .tp-bar.tp-line, .tp-bar.tp-tick, canvas").evaluate_all(
         "(elements) => elements.map((element) => element.getBoundingClientRect().toJSON())"
     )
-    assert page.locator(".tp-name").count() == len(times_s) + 2
+    assert page.locator(".tp-name").count() == len(times_s) + 3
+    assert page.locator(".tp-name").evaluate_all("(names) => names.every((name) => name.scrollWidth <= name.clientWidth)")
     assert all(box["left"] >= 0 and box["right"] <= width for box in boxes)
     for first, second in combinations(boxes, 2):
         is_beside = first["right"] <= second["left"] or second["right"] <= first["left"]

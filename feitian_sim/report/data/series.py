@@ -23,6 +23,8 @@ Floats = npt.NDArray[np.float64]
 BAND_ERRORS = NormalDist().inv_cdf((1 + CONFIDENCE) / 2)
 #: A pause is a stall if this many events were to be expected in it. By chance, none comes once in 500 million pauses.
 _STALL_EVENTS = 20
+#: A window is a spike if its rate is higher than that of so many windows before it.
+_SPIKE_WINDOWS = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +64,9 @@ def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
     With regular windows, those at both ends of a pause have some events, so the pause would look up to two windows
     shorter than it was. Windows with events keep at least half their width. Pauses that are frequent are the rhythm of
     the events, and change nothing.
+
+    A window that ends with its last event lacks the interval after that event. If that makes it a spike, as when events
+    come in bursts, the pause starts one usual interval later.
     """
     if len(sorted_times_s) < _STALL_EVENTS:
         return window_edges
@@ -71,6 +76,9 @@ def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
     before = np.flatnonzero(np.diff(sorted_times_s) >= shortest_s)
     if len(before) > len(window_edges) / 4:
         return window_edges
+    intervals_s = np.delete(np.diff(sorted_times_s), before)
+    # Weighted by length, so that it is the interval between two bursts, and not within one.
+    usual_s = float(np.average(intervals_s, weights=intervals_s)) if intervals_s.any() else 0.0
     # The last event before a pause belongs to the window before it.
     starts_s = [0.0, *(sorted_times_s[before] + 1e-9), sorted_times_s[-1] + 1e-9]
     ends_s = [sorted_times_s[0], *sorted_times_s[before + 1], duration_s]
@@ -78,6 +86,8 @@ def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
     fitted_s = [0.0]
     for start_s, end_s in zip(starts_s, ends_s, strict=True):
         if start_s > 0:
+            if _ends_with_spike(window_edges, sorted_times_s, start_s):
+                start_s += usual_s
             start_s = max(start_s, fitted_s[-1] + width_s / 2)
         if end_s < duration_s:
             end_s = min(end_s, duration_s - width_s / 2)
@@ -85,6 +95,14 @@ def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
             is_kept &= np.minimum(abs(window_edges - start_s), abs(window_edges - end_s)) >= width_s / 2
             fitted_s += [start_s, end_s]
     return np.union1d(window_edges[is_kept], [*fitted_s, duration_s])
+
+
+def _ends_with_spike(window_edges: Floats, sorted_times_s: Floats, end_s: float) -> bool:
+    """Return whether the last window would be a spike if the windows ended at ``end_s``."""
+    width_s = window_edges[1] - window_edges[0]
+    edges_s = np.append(window_edges[window_edges <= end_s - width_s / 2][-_SPIKE_WINDOWS - 1 :], end_s)
+    rates = np.diff(np.searchsorted(sorted_times_s, edges_s)) / np.diff(edges_s)
+    return len(rates) > 1 and bool(rates[-1] > rates[:-1].max())
 
 
 def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:

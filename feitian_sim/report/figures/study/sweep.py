@@ -1,7 +1,8 @@
 """Figure ``sweep``, the main figure of a sweep or a comparison: the values of its table, a panel for each.
 
-The values are those of the scenario's ``show``, or else all rows of the table. A value that does not vary has no panel.
-They are lines over a key whose values are numbers, and otherwise a bar for each variant.
+The values are those of the scenario's ``show``, or else all rows of the table. A value that does not vary has no panel,
+nor has a total time that repeats the summary. They are lines over a key whose values are numbers, and otherwise a bar for
+each variant.
 """
 
 from __future__ import annotations
@@ -111,6 +112,8 @@ def draw(study: Compared, layout: Layout) -> Drawing | Omitted:
     """Draw the values that differ between the variants of a sweep or a comparison."""
     points = [point for point in study.points if study.chosen_condition in (None, point.condition)]
     rows, is_chosen = _read_rows(study, points)
+    if not is_chosen:
+        rows = _drop_repeated_durations(rows)
     panels = _collect_values(study, points, rows, min_share=0.0 if is_chosen else _VISIBLE_SHARE)
     if not panels:
         return Omitted("no value of show, or of the table, differs between the variants")
@@ -143,6 +146,16 @@ def _read_rows(study: Compared, points: Sequence[Point]) -> tuple[list[VariantRo
     summary = read_document(study.folder / "summary.json")
     expected = [verdict["metric"] for point in summary["points"] for verdict in point["expectations"]]
     return read_sweep_rows(summary, list_definitions(summary, expected)), bool(summary["show"])
+
+
+def _drop_repeated_durations(rows: Sequence[VariantRow]) -> list[VariantRow]:
+    """Return the rows without the total times of the timeline that read the same as a row of the summary."""
+
+    def format_means(row: VariantRow) -> list[str]:
+        return format_row([value.mean if value else None for value in row.values], row.unit)
+
+    summarised = [format_means(row) for row in rows if row.definition.is_summary and row.unit == "s"]
+    return [row for row in rows if row.definition.group != TIMELINE_TITLE or format_means(row) not in summarised]
 
 
 def _collect_values(

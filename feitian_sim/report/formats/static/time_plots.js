@@ -214,10 +214,15 @@ function addBar(row, span, figure) {
 
 function addName(row, span, figure) {
   const name = create("div", `tp-name tp-${span.kind}`, span.label);
-  name.title = span.label;
   name.style.maxWidth = `${getPlotWidth(figure) - 2 * NAME_GAP_PX}px`;
   row.append(name);
   return name;
+}
+
+/** Make a row as high as its names, which are wrapped if they are too long. */
+function fitRow(row) {
+  const heights = [...row.querySelectorAll(".tp-name")].map((name) => name.offsetHeight);
+  row.style.setProperty("--name-height", `${Math.max(...heights)}px`);
 }
 
 /** Draw each named span in the first row that has room for its bar and its name. */
@@ -250,10 +255,8 @@ function drawNamedSpans(figure) {
     const row = rows.find(({ taken }) => taken.every((other) => other.to <= from || to <= other.from)) ?? addRow();
     row.taken.push({ from, to });
     row.element.append(bar, name);
+    fitRow(row.element);
   }
-  // The plots must not move under the pointer when a zoom leaves fewer names.
-  figure.namedRowCount = Math.max(figure.namedRowCount, rows.length);
-  while (rows.length < figure.namedRowCount) addRow();
 }
 
 /** Draw the spans of one label as a row. Its name stands beside a bar, or above the row if the bars leave no room. */
@@ -261,6 +264,7 @@ function drawTrack(spans, figure) {
   const row = figure.rows.appendChild(create("div", "tp-row tp-track"));
   const bars = spans.filter((span) => isInRange(span, figure)).map((span) => addBar(row, span, figure));
   const name = addName(row, spans[0], figure);
+  fitRow(row);
   const needed = name.offsetWidth + 2 * NAME_GAP_PX;
   const afterLast = Math.max(0, ...bars.map((bar) => bar.right));
   const beforeFirst = (bars[0]?.left ?? 0) - needed;
@@ -282,6 +286,8 @@ function drawRows(figure) {
       drawTrack(track.sort((first, second) => first.start - second.start), figure);
     }
   }
+  // The plots must not move under the pointer when a zoom leaves fewer names.
+  figure.rows.style.minHeight = `${figure.rows.offsetHeight}px`;
 }
 
 // Panels
@@ -491,7 +497,7 @@ function createFooter(figure) {
 function drawFigure(figure) {
   figure.width = figure.element.clientWidth;
   if (getPlotWidth(figure) <= 0) return;
-  figure.namedRowCount = 0;
+  figure.rows.style.minHeight = "";
   figure.crowdedLabels = new Set();
   figure.highlighted = null; // The label of the legend's entry under the pointer.
   figure.body.replaceChildren(figure.rows);
