@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.assessment.choice import choose_design
-from feitian_sim.experiments.assessment.model import Assessment, Clients, Missing, RepairOutcome
+from feitian_sim.experiments.assessment.model import Assessment, Clients, Missing, RepairOutcome, Utilisation
 from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO
 from feitian_sim.experiments.assessment.table import Cell, DesignTable
 from feitian_sim.kernel import ScenarioError
@@ -23,7 +23,7 @@ from feitian_sim.report.figures.study.designs import DesignPlots, average_curves
 from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.formats.notebook import format_cell
 from feitian_sim.report.formats.terminal import format_screen
-from feitian_sim.report.model import Heading, Mark, Row, Text
+from feitian_sim.report.model import Heading, Mark, Report, Row, Text
 from feitian_sim.report.sections.design_table import tabulate_designs
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, find_row
 from feitian_sim.scenario.expectations import parse_expectation
@@ -71,7 +71,10 @@ def test_rows_stand_under_headings_with_one_value_and_its_unit_in_each_cell():
 
 def test_explain_finds_every_label_as_it_is_printed():
     incidents = {"rack": (create_loss("rack", 3),), "power_domain=p1": (create_loss("power_domain", 3),)}
-    table = create_table({"a": create_assessment(incidents=incidents, clients=create_clients(1))})
+    utilisation = Utilisation(resource="Rack uplinks", ratio=0.5)
+    table = create_table(
+        {"a": create_assessment(incidents=incidents, clients=create_clients(1), utilisation=utilisation)}
+    )
     labels = {str(row.cells[0]): row.metrics[0] for row in tabulate_designs(table).value_rows}
     assert len(labels) == len(table.rows)
     for label, name in labels.items():
@@ -258,6 +261,25 @@ def test_the_screen_is_whole_and_keeps_each_value_together(count: int):
     screen = " ".join(" ".join(lines).split())
     assert all(phrase in screen for phrase in ("Defaults", "2 % of disks", "1 in 100", "per power outage"))
     assert "--all" not in screen
+
+
+@pytest.mark.parametrize("last_resource", ["Concurrent repairs per server", "Rack uplinks"])
+def test_four_designs_have_their_values_on_one_line_and_name_each_resource_once(last_resource: str):
+    resources = dict.fromkeys(("pangu", "hdfs", "copyset"), "Concurrent repairs per server") | {"crush": last_resource}
+    designs = {
+        name: create_assessment(1 + index, utilisation=Utilisation(resource=resource, ratio=1.0))
+        for index, (name, resource) in enumerate(resources.items())
+    }
+    section = tabulate_designs(create_table(designs))
+    screen = format_screen(Report(title="", sections=[section]))
+    assert max(map(len, screen.splitlines())) <= 100
+    for row in section.value_rows:
+        assert re.search(" {2,}".join(re.escape(str(cell)) for cell in row.cells[1:]) + "\n", screen), row
+    words = " ".join(screen.split())
+    assert words.count("Concurrent repairs per server") == words.count(last_resource) == 1
+    assert ("Rack uplinks with crush" in words) == (last_resource == "Rack uplinks")
+    # A label extends into the free space beside a short value.
+    assert "Machines that can fail without data loss" in screen
 
 
 def test_chances_combine_without_rounding_to_zero():

@@ -25,9 +25,6 @@ _GAP = 3
 _NARROW_GAP = 2
 #: A column of text is wrapped to no less than this. Then the table is split.
 _MIN_TEXT_WIDTH = 20
-#: The only place at which a number is wrapped: after the start of a probability, such as ``1 in 56 million``.
-_SPACE_IN_PROBABILITY = re.compile(r"(?<=\b1 in) ")
-_PROBABILITY = re.compile(r"(> )?1 in \d")
 #: A line does not break between a number and a short word, such as its unit.
 _SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|[^\W\d]{1,3}\b)")
 _NO_BREAK_SPACE = "\N{NO-BREAK SPACE}"
@@ -164,9 +161,8 @@ def _measure_column(table: Table, column: int) -> tuple[int, int]:
         min_width = max(word_width, min(cell_width, table.max_label_width))
     elif column in table.numeric:
         notes = [row.list_cells()[column].note.translate(ESCAPES) for row in table.value_rows]
-        parts = [part for text in cells for part in _SPACE_IN_PROBABILITY.split(text)]
-        parts += [word for note in notes for word in _SPACE_BEFORE_UNIT.sub("_", note).split()]
-        min_width = max(word_width, max(map(cell_len, parts), default=0) + indent)
+        words = [word for note in notes for word in _SPACE_BEFORE_UNIT.sub("_", note).split()]
+        min_width = max(word_width, cell_width, max(map(cell_len, words), default=0) + indent)
     else:
         min_width = max(word_width, min(cell_width, _MIN_TEXT_WIDTH))
     return min_width, max(cell_len(header), cell_width, min_width)
@@ -213,22 +209,36 @@ def _format_columns(table: Table, columns: Sequence[int], width: int) -> list[Ri
             lines += _wrap(row.text, width, style="bold")
             indent = _INDENT
         else:
-            lines += _format_row(table, _style_cells(row, widths), widths, gap=gap, indent=indent, is_header=False)
+            cells = _style_cells(row, widths)
+            own_widths = _widen_label(table, cells, widths)
+            lines += _format_row(table, cells, own_widths, gap=gap, indent=indent, is_header=False)
     return lines
 
 
-def _style_cells(row: Row, widths: Mapping[int, int]) -> list[RichText]:
-    """Return the cells in the colours of their marks, with notes on further lines. ``widths`` selects the columns.
+def _widen_label(table: Table, cells: Sequence[RichText], widths: Mapping[int, int]) -> Mapping[int, int]:
+    """Return the widths of the columns in one row, whose label also gets the free space left of its first number."""
+    columns = list(widths)
+    if not table.has_whole_labels or len(columns) < 2 or columns[1] not in table.numeric:
+        return widths
+    first = columns[1]
+    used_width = max(1, *map(cell_len, cells[first].plain.split("\n")))
+    spare_width = max(0, widths[first] - used_width)
+    return {**widths, 0: widths[0] + spare_width, first: widths[first] - spare_width}
 
-    If one probability of the row does not fit, all are wrapped alike.
-    """
+
+def _wrap_label(label: RichText, width: int) -> list[RichText]:
+    """Return the lines of a label. Further lines are indented, so that they do not look like rows without values."""
+    text = _SPACE_BEFORE_UNIT.sub(_NO_BREAK_SPACE, label.plain)
+    lines = textwrap.wrap(text, max(width, _INDENT + 1), subsequent_indent=" " * _INDENT, break_on_hyphens=False)
+    if len(lines) <= 1:
+        return [label]
+    return [RichText(line.replace(_NO_BREAK_SPACE, " ")) for line in lines]
+
+
+def _style_cells(row: Row, widths: Mapping[int, int]) -> list[RichText]:
+    """Return the cells in the colours of their marks, with notes on further lines. ``widths`` selects the columns."""
     cells = row.list_cells()
-    texts = [str(cell).translate(ESCAPES) for cell in cells]
-    probabilities = [column for column in widths if _PROBABILITY.match(cells[column].text)]
-    if any(cell_len(texts[column]) > widths[column] for column in probabilities):
-        for column in probabilities:
-            texts[column] = _SPACE_IN_PROBABILITY.sub("\n", texts[column], count=1)
-    styled = [RichText.styled(text, _STYLES[cell.mark]) for text, cell in zip(texts, cells, strict=True)]
+    styled = [RichText.styled(str(cell).translate(ESCAPES), _STYLES[cell.mark]) for cell in cells]
     for column, width in widths.items():
         if cells[column].note:
             styled[column] = RichText("\n").join([styled[column], *_wrap(cells[column].note, width, style="dim")])
@@ -244,6 +254,8 @@ def _format_row(
     for column, column_width in widths.items():
         room = column_width if column else max(1, column_width - indent)
         wrapped[column] = list(cells[column].wrap(console, room, overflow="fold"))
+        if column == 0 and table.has_whole_labels and not is_header:
+            wrapped[column] = _wrap_label(cells[column], room)
     height = max(map(len, wrapped.values()))
     lines = [RichText() for _ in range(height)]
     for column, parts in wrapped.items():

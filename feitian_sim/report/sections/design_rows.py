@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 
 from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Section
 from feitian_sim.experiments.assessment.rows import (
@@ -58,6 +59,16 @@ def get_cells(table: DesignTable, name: str) -> list[Cell]:
     return [column.cells.get(name, _NO_CELL) for column in table.columns]
 
 
+def find_resources(table: DesignTable) -> dict[str, list[str]]:
+    """Return the names of the designs by their most utilised resource; nothing if the table lacks that row."""
+    designs: dict[str, list[str]] = {}
+    if any(row.name == UTILISATION for row in table.rows):
+        for column, cell in zip(table.columns, get_cells(table, UTILISATION), strict=True):
+            if cell.qualifier:
+                designs.setdefault(cell.qualifier, []).append(column.name)
+    return designs
+
+
 def list_rows(table: DesignTable) -> list[Row | Heading]:
     """Return the formatted rows under their headings, with a cell for each design. The metrics of runs come last."""
     own = [row for row in table.rows if row.name.startswith(PREFIX)]
@@ -78,6 +89,12 @@ def list_rows(table: DesignTable) -> list[Row | Heading]:
 
 def _format_row(table: DesignTable, row: RowDefinition) -> Row:
     cells = get_cells(table, row.name)
+    label = capitalize(format_label(table, row)) + _describe_limit(table, row.name)
+    if row.name == UTILISATION:
+        # The names of resources are too long for cells. If they differ, the legend has them.
+        cells = [replace(cell, qualifier="") for cell in cells]
+        if resources := list(find_resources(table)):
+            label += f" ({resources[0]})" if len(resources) == 1 else " (named below)"
     texts = _format_values(row, cells)
     for number, column in enumerate(table.columns):
         if column.rejection_reason and row == table.rows[0]:
@@ -88,7 +105,7 @@ def _format_row(table: DesignTable, row: RowDefinition) -> Row:
         _format_cell(cell, text, _format_interval(cell, cells, get_display_unit(row)), mark)
         for cell, text, mark in zip(cells, texts, mark_row(table, row.name), strict=True)
     ]
-    return Row([capitalize(format_label(table, row)) + _describe_limit(table, row.name), *formatted], [row.name])
+    return Row([label, *formatted], [row.name])
 
 
 def _describe_limit(table: DesignTable, name: str) -> str:
