@@ -25,7 +25,7 @@ DAYU = Subsystem(
     description="The deployment system: it installs and upgrades all others.",
     title="Dayu (deployment)",
     summary=(
-        SummaryRow("dayu.rollout_s.max", "Rollout time"),
+        SummaryRow("dayu.rollout_s.max", "Longest rollout time"),
         SummaryRow("dayu.completed_count", "Rollouts completed", if_positive=("dayu.rollout_s.count",)),
         if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
         if_positive("dayu.bad_version_machines_count", "Machines with a bad version"),

@@ -6,6 +6,8 @@ rejected when the scenario is read. The names equal those of the hardware's part
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
@@ -147,3 +149,17 @@ def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[t
     planned = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
     topology = Topology(cluster, planned, Links())
     return tuple(topology.switches), tuple(topology.pairs)
+
+
+def find_placeholder_racks(cluster: ClusterConfig) -> set[str]:
+    """Return the racks that stand for a host whose rack is unknown.
+
+    Such a rack has only that host, and is called like it. An importer appends a number if that name is taken.
+    """
+    machine_counts = Counter(rack_of(machine) for machine, _ in cluster.inventory.named())
+    racks_and_hosts = (machine.split("/") for machine in cluster.own_names)
+    return {
+        rack
+        for rack, host in racks_and_hosts
+        if machine_counts[rack] == 1 and re.fullmatch(rf"{re.escape(host)}(-\d+)?", rack)
+    }

@@ -59,7 +59,7 @@ FUXI = Subsystem(
             "Jobs failed",
             if_positive=("fuxi.job_completion_s.count", "fuxi.job_completion_s.open", "fuxi.jobs_failed_count"),
         ),
-        SummaryRow("fuxi.failover_s.max", "Master failover time"),
+        SummaryRow("fuxi.failover_s.max", "Longest master failover time"),
         SummaryRow(
             "fuxi.partition_pause_s.max",
             "Longest partition outage",

@@ -7,6 +7,7 @@ from typing import Any, Literal, NamedTuple
 
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel.measures.phrases import capitalize
 
 
 class ResourceType(NamedTuple):
@@ -30,8 +31,7 @@ class ResourceType(NamedTuple):
     @property
     def title(self) -> str:
         """The label of all resources of this type at the start of a row."""
-        label = self.plural or self.label
-        return label[0].upper() + label[1:]
+        return capitalize(self.plural or self.label)
 
 
 def open_meter(

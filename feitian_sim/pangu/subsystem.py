@@ -65,7 +65,7 @@ PANGU = Subsystem(
         if_positive("pangu.time_at_risk_s", "Time degraded", note="A degraded chunk lacks a replica or a shard."),
         if_positive("pangu.read_bytes_per_s", "Read throughput"),
         if_positive("pangu.write_bytes_per_s", "Write throughput"),
-        SummaryRow("pangu.drain_s.max", "Drain time"),
+        SummaryRow("pangu.drain_s.max", "Longest drain time"),
         if_positive("pangu.balancing_s", "Rebalancing time"),
         SummaryRow("pangu.burst_loss_ratio", "Probability of data loss in a burst of failures"),
         SummaryRow("pangu.burst_incident_chunks", "Chunks lost in a burst that loses data"),

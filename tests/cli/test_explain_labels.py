@@ -52,6 +52,11 @@ def test_every_summary_row_and_its_title_are_defined() -> None:
             assert any(row.metric in meaning.type and meaning.description for meaning in explain_label(row.label))
 
 
+def test_a_summary_row_says_that_its_value_is_a_maximum() -> None:
+    rows = [row for system in SUBSYSTEMS for row in system.summary if row.metric.endswith(".max")]
+    assert [row.label for row in rows if not row.label.startswith(("Longest ", "Peak "))] == []
+
+
 @pytest.mark.slow
 def test_the_glossary_refers_only_to_names_that_exist(capsys: pytest.CaptureFixture[str]) -> None:
     for name in sorted({name for terms in read_glossary().values() for term in terms for name in term.see}):

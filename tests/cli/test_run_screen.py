@@ -231,7 +231,7 @@ operations:
 """,
     )
     lines = _read_lines(results)
-    assert any("Drain time" in line for line in lines)
+    assert any("Longest drain time" in line for line in lines)
     assert [line.partition("Operation ")[2] for line in lines if "Operation " in line] == [
         "machine r4/m0 is added",
         "drain of machine r1/m0",

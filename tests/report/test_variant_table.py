@@ -185,11 +185,11 @@ def test_repeated_alarms_are_not_called_equal(tmp_path: Path, capsys) -> None:
 def test_many_variants_have_blocks_or_else_their_extremes(count: int, tmp_path: Path, capsys) -> None:
     scenario = {**BATCHED, "sweep": {"pangu.drain.rate": [f"{rate}MB/s" for rate in range(5, 5 + count)]}}
     screen = Screen(tmp_path, capsys, scenario)
-    cells = screen.groups["Pangu (storage)"]["Drain time"]
+    cells = screen.groups["Pangu (storage)"]["Longest drain time"]
     assert max(len(line) for line in screen.text.splitlines() if str(tmp_path) not in line) <= 100
     if count == 13:
         assert cells[1::2] == ["17MB/s", "5MB/s"]
-        cells = Screen(tmp_path, capsys, scenario, "--all").groups["Pangu (storage)"]["Drain time"][len(cells) :]
+        cells = Screen(tmp_path, capsys, scenario, "--all").groups["Pangu (storage)"]["Longest drain time"][len(cells) :]
     times_s = [float(cell.removesuffix(" s")) for cell in cells]
     assert len(times_s) == count
     assert times_s == sorted(times_s, reverse=True)

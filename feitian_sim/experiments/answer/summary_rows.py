@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.experiments.answer.text import get_system_name
-from feitian_sim.kernel.measures.phrases import join_words
+from feitian_sim.kernel.measures.phrases import capitalize, join_words
 from feitian_sim.runtime.subsystem import building_order
 from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.scenario import Loaded
@@ -61,7 +61,7 @@ def select_summary(
                 selected[row.metric] = SummaryValue(system.title or system.name, row.metric, row.label, note)
     for name in requested:
         label = variants[0][0].metrics.label(name)
-        selected.setdefault(name, SummaryValue(REQUESTED_TITLE, name, _capitalize(label)))
+        selected.setdefault(name, SummaryValue(REQUESTED_TITLE, name, capitalize(label)))
     return tuple(selected.values())
 
 
@@ -76,8 +76,3 @@ def _describe_paxos_groups(variants: Sequence[Loaded]) -> str:
     if len(names) < 2:
         return ""
     return f"The rows on Paxos leaders cover the Paxos groups of {join_words(list(names.values()))}."
-
-
-def _capitalize(label: str) -> str:
-    """Return a label with a capital first letter, unless its first word has its own spelling, as ``vCPUs`` has."""
-    return label[:1].upper() + label[1:] if label.partition(" ")[0].islower() else label

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import PurePath
 
 from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.faults.cluster_names import find_placeholder_racks
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.measures.incident import Effect, Timeline
 from feitian_sim.kernel.number_format import counted, format_quantity
@@ -49,12 +50,23 @@ def explain_system(name: str) -> str:
 def describe_cluster(cluster: ClusterConfig) -> str:
     """Return the size of a cluster without its clients, such as ``5 racks x 4 machines``."""
     rack_count = len(cluster.rack_names)
-    racks = counted(rack_count, "rack")
     if cluster.machine_list is None and cluster.server_count == rack_count * cluster.machines_per_rack:
-        size = f"{racks} x {counted(cluster.machines_per_rack, 'machine')}"
+        size = f"{counted(rack_count, 'rack')} x {counted(cluster.machines_per_rack, 'machine')}"
     else:
-        size = f"{counted(cluster.server_count, 'machine')} in {racks}"
+        size = _describe_machines(cluster)
     return f"{size} in {counted(len(cluster.zone_names), 'zone')}" if len(cluster.zone_names) > 1 else size
+
+
+def _describe_machines(cluster: ClusterConfig) -> str:
+    """Return the number of machines and of their known racks."""
+    machines = counted(cluster.server_count, "machine")
+    rackless_count = len(find_placeholder_racks(cluster))
+    racks = counted(len(cluster.rack_names) - rackless_count, "rack")
+    if not rackless_count:
+        return f"{machines} in {racks}"
+    if rackless_count == cluster.server_count:
+        return f"{machines} (racks unknown)"
+    return f"{machines} ({cluster.server_count - rackless_count:,} in {racks}, the others in unknown racks)"
 
 
 def describe_storage(scenario: Scenario) -> tuple[str, ...]:

@@ -82,7 +82,7 @@ RDS = Subsystem(
     periods="feitian_sim.services.rds.metrics:list_periods",
     title="RDS (databases)",
     summary=(
-        SummaryRow("rds.failover_s.max", "Failover time"),
+        SummaryRow("rds.failover_s.max", "Longest failover time"),
         after_faults("rds.longest_commit_pause_s", "Longest commit stall"),
         loss("rds.lost_transactions_count", "Committed transactions lost"),
     ),

@@ -110,6 +110,8 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
     imported = run("import", "ceph", "tree.json", "-o", "c.yaml")
     assert re.search(r"disk destroys no data\. For some, such as osd\.\d+, the repair stops because disks", imported)
     assert "A lost machine destroys no data. The repair stops because the placement rule" in imported
+    assert "racks: none" in imported
+    assert not re.search(r"\d racks|Racks that can fail", imported)
     assessed = run("assess", "c.yaml", "--quick")
     assert "the loss of one disk, the repair stops because disks" in assessed
     assert re.search(r"the loss of one machine[^.]*, the repair stops because the placement rule", assessed)

@@ -37,6 +37,20 @@ def test_the_setup_has_what_the_scenario_states(tmp_path: Path, placement: str, 
     assert all(part in setup.throttle for part in ("3 concurrent", "7 in the cluster", "12 MB/s"))
 
 
+@pytest.mark.parametrize(
+    ("racks", "phrase"), [("A,A,B", "3 machines in 2 racks,"), ("A,A,z", "2 in 1 rack,"), ("x,y,z", "racks unknown")]
+)
+def test_the_setup_counts_only_known_racks(tmp_path: Path, racks: str, phrase: str) -> None:
+    rows = [f"{name},{rack}" for name, rack in zip("xyz", racks.split(","), strict=True)]
+    (tmp_path / "machines.csv").write_text("\n".join(["name,rack", *rows]))
+    path = tmp_path / "listed.yaml"
+    path.write_text(
+        "{name: listed, duration: 1h, cluster: {machine_list: {file: machines.csv}},"
+        " pangu: {model: batched, dataset: {bytes: 20GB}}}"
+    )
+    assert phrase in describe_setup(load(path, lint=False)).hardware
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("override", "resource"), [("pangu.repair.per_cluster=1", "in the cluster"), ("cluster.machine.nic=100Mbit/s", "NIC")]

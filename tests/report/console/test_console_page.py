@@ -191,13 +191,14 @@ def test_a_wrong_address_and_a_view_without_facts_leave_no_blank_page(page: Any,
     assert """--set 'cluster.sample_machines=["*"]'""" in page.inner_text("#view-note")
 
 
-def test_a_mark_counts_the_faults_under_it_and_an_old_value_says_its_time(page: Any, coded: Path, tmp_path: Path):
+def test_a_mark_names_the_faults_under_it_and_an_old_value_says_its_time(page: Any, coded: Path, tmp_path: Path):
     run = StoredRun(coded)
     del run.facts["hardware.machine_use"]
     (tmp_path / "page.html").write_text(html(document(run)), encoding="utf-8")
     show(page, tmp_path / "page.html", "t=30&story=machine:r0/m0&zoom=500-900")
     assert "50%" in page.locator(".cursor").first.get_attribute("style"), "a zoom behind the end shows the whole run"
-    assert page.inner_text("#fault-marks") == "machine-loss r7/m0 and 1 more"
+    first, second = run.columns("faults.started", "target")[0]
+    assert page.inner_text("#fault-marks") == f"machine-loss {first}, {second}"
     assert "Disk use at the start" in page.inner_text("#story")
 
 

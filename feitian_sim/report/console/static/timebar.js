@@ -1,7 +1,17 @@
 // Time bar: the slider with the faults above it, and play.
 
-// Of more faults, those that would cover each other are drawn once, and the mark counts them.
+// Faults that would cover each other are drawn as one mark.
 const MARK_PIXELS = 3;
+const CHARACTER_PIXELS = 6;
+
+/** The faults of a mark by name, such as "machine-loss r7/m0, r6/m1", and in short, such as "2 machine-loss faults". */
+function nameFaults(faults) {
+  const kinds = [...new Set(faults.map(([kind]) => kind))];
+  const listTargets = (kind) => faults.filter(([own]) => own === kind).map(([, target]) => target).join(", ");
+  const full = kinds.map((kind) => `${kind} ${listTargets(kind)}`).join("; ");
+  if (faults.length === 1) return { full, short: kinds[0] };
+  return { full, short: plural(faults.length, kinds.length === 1 ? `${kinds[0]} fault` : "fault") };
+}
 
 class Timebar {
   constructor(page) {
@@ -40,17 +50,18 @@ class Timebar {
     $("ticks").replaceChildren(...ticks.map((time) => element("span", { style: `left: ${pixel(time)}px` }, tickLabel(time, step))));
     const shown = [];
     for (const fault of run.faults) {
-      const last = shown.at(-1);
-      if (!last || pixel(fault[2] - last[2]) >= MARK_PIXELS || pixel(fault[3] - last[3]) >= MARK_PIXELS) shown.push([...fault, 0]);
-      else last[4]++;
+      const last = shown.at(-1)?.[0];
+      if (!last || pixel(fault[2] - last[2]) >= MARK_PIXELS || pixel(fault[3] - last[3]) >= MARK_PIXELS) shown.push([fault]);
+      else shown.at(-1).push(fault);
     }
-    const marks = shown.map(([kind, first, start, end, covered], place) => {
-      const more = covered ? ` and ${counted(covered)} more` : "";
-      const target = first + more;
-      const room = pixel((shown[place + 1]?.[2] ?? run.duration) - start) - 6;
-      const title = `${kind} ${shortened(first, 80)}${more}: ${clock(start)}${end > start ? ` to ${clock(end)}` : ""}`;
+    const marks = shown.map((faults, place) => {
+      const [, , start, end] = faults[0];
+      const { full, short } = nameFaults(faults);
+      const room = pixel((shown[place + 1]?.[0][2] ?? run.duration) - start) - 6;
+      const count = faults.length > 1 ? `${plural(faults.length, "fault")}, ` : "";
+      const title = `${count}${shortened(full, 100)}: ${clock(start)}${end > start ? ` to ${clock(end)}` : ""}`;
       const style = `left: ${pixel(start)}px; width: ${pixel(end - start)}px`;
-      const words = room > 6 * (kind.length + target.length + 1) ? `${kind} ${target}` : kind + more;
+      const words = room > CHARACTER_PIXELS * full.length ? full : short;
       const label = room > 36 && element("span", { style: `max-width: ${room}px` }, words);
       return element("button", { title, "aria-label": title, style, tabindex: -1, click: () => this.page.goTo(start) }, label);
     });
