@@ -1,0 +1,55 @@
+"""During a repair, the number of windows follows the simulated requests, and the windows agree with all requests."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.pangu.batched.request_facts import RequestWindow
+from tests.support.pangu.batched_runs import reads, run
+
+pytestmark = pytest.mark.slow
+
+#: Each keeps the disks busy, with too few requests to fill a window of a fraction of a copy.
+LOADS = {
+    "closed": {"kind": "read", "read_size": "64MiB", "clients": 24},
+    "open": reads(70, "16MiB"),
+}
+#: A chunk of 64 MiB at 50 MB/s.
+FASTEST_COPY_S = 1.34
+
+
+def run_repair(load, *, capacity, duration_s, budget, rate="50MB/s"):
+    return run(
+        [load],
+        {"dataset": {"fill": "50%"}, "heartbeat": {"timeout": "10s"}, "repair": {"rate": rate}, "request_budget": budget},
+        cluster={"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": capacity}}},
+        faults=[{"kind": "machine-loss", "at": "20s", "target": {"machine": "r3/m0"}}],
+        duration=f"{duration_s}s",
+        sample_every=f"{duration_s // 4}s",
+    )
+
+
+@pytest.mark.parametrize("load", LOADS)
+def test_a_window_of_a_long_repair_holds_the_requests_of_at_least_half_a_copy(load):
+    result = run_repair(LOADS[load], capacity="2TB", duration_s=4000, budget=30_000)
+    assert result.metrics["pangu.simulated_time_ratio"] < 0.2
+    rate_per_s = result.metrics["pangu.repair_read_latency_s.count"] / 4000
+    window_requests = result.tables.total(RequestWindow.kind, "requests") / result.tables.count(RequestWindow.kind)
+    assert window_requests > rate_per_s * FASTEST_COPY_S / 2 > 10
+
+
+@pytest.mark.parametrize("load", LOADS)
+def test_long_windows_give_the_repair_and_the_latencies_of_all_requests(load):
+    whole, windowed = (
+        run_repair(LOADS[load], capacity="300GB", duration_s=1200, budget=budget, rate="20MB/s").metrics
+        for budget in (10**9, 20_000)
+    )
+    assert windowed["pangu.simulated_time_ratio"] < 0.5
+    tolerances = {
+        "pangu.chunk_repair_after_detection_s.max": 0.05,
+        "pangu.repair_read_latency_s.count": 0.05,
+        "pangu.repair_read_latency_s.p50": 0.05,
+        "pangu.repair_read_latency_s.p99": 0.1,
+    }
+    for name, tolerance in tolerances.items():
+        assert windowed[name] == pytest.approx(whole[name], rel=tolerance), name
