@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
-_COMPILING_NOTE = "note: compiling the loops that this run needs, each once for this installation; about a minute"
+_COMPILING_NOTE = (
+    "note: compiling the loops that this run needs, or waiting for another process that does; "
+    "this takes up to a minute, once for this installation"
+)
 _COMPILING = "compiling (first use only)"
 _P = TypeVar("_P")
 

@@ -151,6 +151,7 @@ class _Compiler(compiler.Compiler):
 
 class _LoopCompiler(_Compiler):
     def compile_extra(self, function: Any) -> Any:
+        compiled.note_compilation()
         self.state.library = _LoopLibrary(self.state.targetctx.codegen(), function.__qualname__)
         self.state.library.is_vectorized = function in compiled.VECTORIZED
         self.state.library.enable_object_caching()

@@ -12,16 +12,22 @@ from __future__ import annotations
 import fcntl
 import hashlib
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 
 @contextmanager
-def using_cache(marker: Path) -> Iterator[None]:
-    """Let the block load or compile the code of ``marker``, once no other process is compiling the same loop."""
+def using_cache(marker: Path, on_wait: Callable[[], None] = lambda: None) -> Iterator[None]:
+    """Let the block load or compile the code of ``marker``, once no other process is compiling the same loop.
+
+    ``on_wait`` is called first, unless the code can be loaded at once.
+    """
     folder = marker.parent
-    with _locked(folder.parent, fcntl.LOCK_SH if marker.exists() else fcntl.LOCK_EX):
+    is_cached = marker.exists()
+    if not is_cached or _is_being_compiled(folder.parent):
+        on_wait()
+    with _locked(folder.parent, fcntl.LOCK_SH if is_cached else fcntl.LOCK_EX):
         for version in sorted(folder.parent.glob("*/")):
             if version != folder:
                 shutil.rmtree(version, ignore_errors=True)
@@ -29,6 +35,16 @@ def using_cache(marker: Path) -> Iterator[None]:
             yield
         with suppress(OSError):
             marker.touch()
+
+
+def _is_being_compiled(folder: Path) -> bool:
+    """Return whether another process holds the exclusive lock of a loop."""
+    try:
+        with (folder / "lock").open("rb") as file:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
 
 
 @contextmanager

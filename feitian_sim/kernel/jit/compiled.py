@@ -65,6 +65,8 @@ class _Process:
     has_started_numba: bool = False
     #: The estimated CPU time of the loops that were not in the cache.
     invested_s: float = 0.0
+    #: Whether it is compiling a loop, or waiting for another process that does.
+    is_compiling: bool = False
     listener: Callable[[bool], None] | None = None
 
 
@@ -134,7 +136,7 @@ def floats(count: int) -> npt.NDArray[np.float64]:
 
 @contextmanager
 def compiling(mode: Literal["always", "never", "auto"]) -> Iterator[None]:
-    """Set when loops are compiled, within the context; for tests and benchmarks."""
+    """Set when loops are compiled, within the context; for ``feitian doctor``, tests and benchmarks."""
     previous, _process.mode = _process.mode, mode
     try:
         yield
@@ -143,7 +145,7 @@ def compiling(mode: Literal["always", "never", "auto"]) -> Iterator[None]:
 
 
 def set_compilation_listener(listener: Callable[[bool], None] | None) -> None:
-    """Set the function that is called with True before a loop that is not in the cache is compiled, and then False."""
+    """Set the function that is called with True before a loop is compiled or waited for, and then with False."""
     _process.listener = listener
 
 
@@ -151,6 +153,19 @@ def report_compilation(is_active: bool) -> None:
     """Tell the listener whether this process, or one of its workers, is compiling a loop."""
     if _process.listener is not None:
         _process.listener(is_active)
+
+
+def note_compilation() -> None:
+    """Report, once for each loop, that this process starts to compile it or to wait for another process that does."""
+    if not _process.is_compiling:
+        _process.is_compiling = True
+        report_compilation(True)
+
+
+def _end_compilation() -> None:
+    if _process.is_compiling:
+        _process.is_compiling = False
+        report_compilation(False)
 
 
 def find_cache_folder() -> Path | None:
@@ -256,12 +271,11 @@ class _Loop:
         """Load or compile the code for the types of ``arguments``, and return its entry point."""
         marker = self._locate_marker(arguments)
         with ExitStack() as stack:
+            stack.callback(_end_compilation)
             if marker is None or not marker.exists():
-                report_compilation(True)
-                stack.callback(report_compilation, False)
                 _process.invested_s += _estimate_compile_s(self._function)
             if marker is not None:
-                stack.enter_context(using_cache(marker))
+                stack.enter_context(using_cache(marker, on_wait=note_compilation))
             with _import_backend().handling_signals_between_steps():
                 return compile_for(*arguments)
 

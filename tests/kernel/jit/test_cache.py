@@ -150,6 +150,35 @@ def test_a_process_waits_for_one_that_compiles_and_takes_over_when_that_dies(mon
     assert holder.wait(HANG_TIMEOUT_S) == -signal.SIGKILL
 
 
+def test_waiting_for_the_compilation_of_other_types_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    loop = _new_loop()
+    _count_compilations(loop)
+    command = [sys.executable, "-c", HOLD_LOCK, str(loop._locate_marker((np.zeros(1, np.int32),)))]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        holder.stdout.readline()
+        reports = []
+        monkeypatch.setattr(compiled._process, "listener", reports.append)
+        flock = compiled_cache.fcntl.flock
+
+        def end_the_holder_before_waiting(file, mode: int) -> None:
+            if not mode & compiled_cache.fcntl.LOCK_NB:
+                holder.kill()
+            flock(file, mode)
+
+        monkeypatch.setattr(compiled_cache.fcntl, "flock", end_the_holder_before_waiting)
+        assert _count_compilations(_new_loop()) == 0
+    assert reports == [True, False]
+
+
+def test_the_compilation_of_damaged_code_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    _count_compilations(_new_loop())
+    _flip_a_bit(next(tmp_path.rglob("*.nbc")))
+    reports = []
+    monkeypatch.setattr(compiled._process, "listener", reports.append)
+    assert _count_compilations(_new_loop()) == 1
+    assert reports == [True, False]
+
+
 def test_a_process_that_has_waited_loads_what_the_other_has_compiled(monkeypatch: pytest.MonkeyPatch) -> None:
     def let_the_other_compile(*_arguments) -> None:
         monkeypatch.setattr(compiled_cache.fcntl, "flock", lambda *_: None)
