@@ -14,10 +14,18 @@ from feitian_sim.cli.output import print_json, print_table
 
 @click.command("doctor", short_help="Check the environment: versions, folders, disk space.")
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), help="Results folder.")
+@click.option(
+    "--compile", "compiles", is_flag=True,
+    help="In place of the checks, compile all loops now, so that no run has to. Takes about a minute, once.",
+)  # fmt: skip
 @options.data
 @options.as_json
-def doctor_command(output: Path, data: tuple[Path, ...], as_json: bool) -> ExitCode:
+def doctor_command(output: Path, compiles: bool, data: tuple[Path, ...], as_json: bool) -> ExitCode:
     """Check versions, folders, disk space, numba's cache, published traces and fonts."""
+    if compiles:
+        options.reject_unused("with --compile", "output", "data", "as_json")
+        _compile_loops()
+        return ExitCode.DONE
     from feitian_sim.experiments.doctor import examine
     from feitian_sim.scenario.load import data_dirs
 
@@ -34,3 +42,14 @@ def doctor_command(output: Path, data: tuple[Path, ...], as_json: bool) -> ExitC
             if not check.ok:
                 click.echo(f"{check.name}: {check.remedy}", err=True)
     return ExitCode.DONE if healthy else ExitCode.REJECTED
+
+
+def _compile_loops() -> None:
+    from feitian_sim.experiments.precompile.precompile import compile_loops, is_precompiled
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.kernel.jit.compiled import find_cache_folder
+
+    if not is_precompiled():
+        with interruptible():
+            compile_loops(lambda step: click.echo(f"compiling loops, {step}", err=True))
+    click.echo(f"All loops are compiled, in {find_cache_folder()}")

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+from feitian_sim.experiments.precompile.precompile import is_precompiled
 from feitian_sim.experiments.results.store import MIN_FREE_BYTES, probe
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.jit.compiled import find_cache_folder
@@ -92,7 +93,8 @@ def _free_space(folder: Path) -> Check:
 def _numba_cache() -> Check:
     folder, status = find_cache_folder(), "no writable folder: every large run compiles"
     if folder is not None:
-        status = f"{folder} ({'filled' if any(folder.rglob('*.nbi')) else 'empty: the first large run compiles'})"
+        state = "complete" if is_precompiled() else "large runs may compile first: see `feitian doctor --compile`"
+        status = f"{folder} ({state})"
     return Check("numba cache", folder is not None, status, "set NUMBA_CACHE_DIR to a writable folder", required=False)
 
 
