@@ -6,6 +6,7 @@ from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions
 from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO, select_yearly_faults
 from feitian_sim.experiments.assessment.room import choose_reserved_level
+from feitian_sim.scenario import Loaded
 
 
 def choose_assumptions(today: Design) -> Assumptions:
@@ -13,10 +14,15 @@ def choose_assumptions(today: Design) -> Assumptions:
 
     Raises ScenarioError if its data cannot be placed.
     """
-    faults = select_yearly_faults(today.loaded)
+    return describe_assumptions(today.loaded, choose_reserved_level(today))
+
+
+def describe_assumptions(loaded: Loaded, reserved_level: str | None) -> Assumptions:
+    """Return the assumptions of a scenario, with this level. It needs no layout."""
+    faults = select_yearly_faults(loaded)
     return Assumptions(
-        fill_limit=today.loaded.scenario.fill_limit,
-        reserved_level=choose_reserved_level(today),
+        fill_limit=loaded.scenario.fill_limit,
+        reserved_level=reserved_level,
         faults=faults.describe(),
         has_stated_faults=not faults.device_defaults,
         has_stated_rack_loss=faults.has_stated_rack_loss,

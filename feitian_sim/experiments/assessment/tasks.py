@@ -1,7 +1,9 @@
 """Assesses the variants of a study, in tasks that any engine can execute and that a resumed study reuses.
 
-The first tasks choose the assumptions, whose level is the largest that any design can rebuild. Then there is one task for
-each design and layout. A process keeps today's design from task to task, since the switch to every other design needs it.
+There is one task for each design and layout, and all can start at once. The designs share the reserved level, the largest
+that any of them can rebuild. So a task first finds the level of its own design, and continues only if no other design can
+have a larger one, which is the usual case. Otherwise a second task assesses the design once the shared level is known.
+A process keeps today's design from task to task, since the switch to every other design needs it.
 """
 
 from __future__ import annotations
@@ -19,7 +21,7 @@ from feitian_sim.experiments.assessment.room import choose_reserved_level, has_l
 from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, exclude_uncounted_racks, list_cells, list_rows
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import confined, remove
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec, load_spec
@@ -33,6 +35,8 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins.loader import blaming
 
 _Notify = Callable[[str], None]
+#: The sections that depend on the reserved level.
+_LEVEL_SECTIONS = frozenset({Section.INCIDENTS, Section.ROOM, Section.CLIENTS, Section.UTILISATION})
 #: Today's design, if this process has it.
 _kept: list[Design] = []
 
@@ -42,7 +46,13 @@ class _Request:
     """What one task assesses."""
 
     run: int
-    assumptions: Assumptions
+    #: The lowest among the designs.
+    fill_limit: float
+    #: Whether the task finds the reserved level of its design, in place of ``reserved_level``.
+    finds_level: bool
+    reserved_level: str | None = None
+    #: The levels that another design might exceed. A task that finds one of them returns only its assumptions.
+    exceedable_levels: tuple[str | None, ...]
     sections: tuple[Section, ...]
     incidents: tuple[str, ...]
     metrics: tuple[str, ...]
@@ -59,9 +69,8 @@ class _Request:
 class _Result:
     """The document of a task. A design that cannot be placed is a result, not a failure."""
 
+    #: Those of a table with only this design, but for the request's fill limit and level. None if it is rejected.
     assumptions: Assumptions | None = None
-    #: Of the task that chooses the assumptions: whether the design cannot hold its data.
-    is_too_small: bool = False
     assessment: Assessment | None = None
     switch: Migration | Missing | None = None
     rejection_reason: str = ""
@@ -87,54 +96,51 @@ def assess_designs(
     measured only for the first layout.
     """
     points = _list_points(study, today)
-    reasons = dict(study.rejected)
+    accepted = [point for point in points if point not in study.rejected]
+    today_spec = _create_spec(study.variants[points[0]]) if measures_switch and points[0] in accepted else None
+    fill_limit = min(variant.scenario.fill_limit for variant in study.variants.values())
+    requests = {}
+    for point in accepted:
+        exceedable_levels = _list_exceedable_levels(study, point)
+        for run in range(layouts):
+            requests[point, run] = _Request(
+                run=run,
+                fill_limit=fill_limit,
+                finds_level=not _LEVEL_SECTIONS.isdisjoint(sections),
+                exceedable_levels=exceedable_levels,
+                sections=tuple(section for section in sections if run == 0 or section is not Section.LAYOUT),
+                incidents=tuple(incidents),
+                metrics=tuple(metrics),
+                is_today=point == points[0],
+                is_alone=len(points) == 1,
+                switch_from=today_spec if point != points[0] and run == 0 else None,
+                yearly=(yearly_risks or {}).get(point),
+            )
     earlier_phase = context.phase
     try:
-        context.phase = "placing the current design"
-        for first in (point for point in points if point not in study.rejected):
-            folder = _locate(context, first) / "assumptions"
-            choose = partial(_choose_assumptions, is_alone=len(points) == 1)
-            (outcome,) = yield [_create_task(study, context, first, folder, choose)]
-            result = _read_result(outcome)
-            if result.assumptions is not None:
-                break
-            reasons[first] = result.rejection_reason
-        else:
-            raise _create_error(study, reasons)
-        others = [point for point in points if point != first and point not in reasons]
-        assumptions = yield from _widen_assumptions(study, context, others, result.assumptions, sections)
-        assumptions = _include_zones(assumptions, [study.variants[point] for point in others])
-        has_switch = measures_switch and first == points[0] and len(points) > 1 and not result.is_too_small
-        today_spec = _create_spec(study.variants[first])
-        tasks = {}
-        for point in (point for point in points if point not in reasons):
-            for run in range(layouts):
-                request = _Request(
-                    run=run,
-                    assumptions=assumptions,
-                    sections=tuple(section for section in sections if run == 0 or section is not Section.LAYOUT),
-                    incidents=tuple(incidents),
-                    metrics=tuple(metrics),
-                    is_today=point == first,
-                    is_alone=len(points) == 1,
-                    switch_from=today_spec if has_switch and point != first and run == 0 else None,
-                    yearly=(yearly_risks or {}).get(point),
-                )
-                folder = run_folder(_locate(context, point), run)
-                tasks[point, run] = _create_task(study, context, point, folder, partial(_assess, request))
-        context.phase = "assessing the designs"
-        results = dict(zip(tasks, map(_read_result, (yield list(tasks.values()))), strict=True))
+        results = yield from _assess_at_shared_level(study, context, requests)
     finally:
         context.phase = earlier_phase
         _kept.clear()
+    reasons = dict(study.rejected)
     for (point, _), result in results.items():
         if result.assessment is None:
             reasons.setdefault(point, result.rejection_reason)
     if len(reasons) == len(points):
+        # These tasks have only found the mistake, so they are not worth keeping.
+        remove(context.folder, "runs/designs")
         raise _create_error(study, reasons)
+    first, *others = (point for point in points if point not in reasons)
+    of_first = results[first, 0]
+    assert of_first.assumptions is not None
+    assert of_first.assessment is not None
+    assumptions = _include_zones(of_first.assumptions, [study.variants[point] for point in others])
+    has_switch = measures_switch and first == points[0] and len(points) > 1 and not of_first.assessment.is_too_small
     columns = []
     for point in points:
         own = [] if point in reasons else [results[point, run] for run in range(layouts)]
+        if not has_switch:
+            own = [replace(result, switch=None) for result in own]
         column = _create_column(study, point, own, assumptions, reasons.get(point, ""))
         if has_switch and own and point == first:
             column = replace(column, cells=column.cells | {SWITCH: Cell(value=0.0)})
@@ -149,34 +155,48 @@ def assess_designs(
     )
 
 
-def _widen_assumptions(
-    study: Study, context: Context, others: Sequence[Point], assumptions: Assumptions, sections: Collection[Section]
-) -> Steps[Assumptions]:
-    """Return the assumptions of one design, with the lowest fill limit and the largest level among it and ``others``."""
-    fill_limit = min(variant.scenario.fill_limit for variant in study.variants.values())
-    if {Section.INCIDENTS, Section.ROOM, Section.CLIENTS, Section.UTILISATION}.isdisjoint(sections):
-        return replace(assumptions, fill_limit=fill_limit, reserved_level=None)
-    levels = [assumptions.reserved_level]
+def _list_exceedable_levels(study: Study, point: Point) -> tuple[str | None, ...]:
+    """Return the reserved levels beyond which a design other than that of ``point`` might rebuild a unit."""
+    clusters = [variant.scenario.cluster for other, variant in study.variants.items() if other != point]
+    return tuple(level for level in (None, *LEVELS) if any(has_larger_units(cluster, level) for cluster in clusters))
+
+
+def _assess_at_shared_level(
+    study: Study, context: Context, requests: Mapping[tuple[Point, int], _Request]
+) -> Steps[dict[tuple[Point, int], _Result]]:
+    """Return the result for each point and layout, at the largest level that the first layout of any design has."""
+    context.phase = "assessing the designs"
+    results = yield from _execute(study, context, requests, is_second=False)
+    found = {key: result.assumptions.reserved_level for key, result in results.items() if result.assumptions is not None}
+    level = max((own for (_, run), own in found.items() if run == 0 and own), key=LEVELS.index, default=None)
+    second_requests = {
+        key: replace(requests[key], finds_level=False, reserved_level=level)
+        for key, own in found.items()
+        if own != level or results[key].assessment is None
+    }
+    if second_requests:
+        results |= yield from _execute(study, context, second_requests, is_second=True)
+    return results
+
+
+def _execute(
+    study: Study, context: Context, requests: Mapping[tuple[Point, int], _Request], *, is_second: bool
+) -> Steps[dict[tuple[Point, int], _Result]]:
     tasks = [
-        _create_task(study, context, point, _locate(context, point) / "assumptions", partial(_raise_level, assumptions))
-        for point in others
-        if has_larger_units(study.variants[point].scenario.cluster, assumptions.reserved_level)
+        _create_task(study, context, point, _locate(context, point, run, is_second=is_second), request)
+        for (point, run), request in requests.items()
     ]
-    if tasks:
-        context.phase = "finding the largest unit that a design can rebuild"
-        # A design that fails here fails again, and is rejected, when it is assessed.
-        results = map(_read_result, (yield tasks))
-        levels += [result.assumptions.reserved_level for result in results if result.assumptions is not None]
-    level = max(filter(None, levels), key=LEVELS.index, default=None)
-    return replace(assumptions, fill_limit=fill_limit, reserved_level=level)
+    return dict(zip(requests, map(_read_result, (yield tasks)), strict=True))
 
 
 def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple[Basis, ...]:
     """Return the tasks of :func:`assess_designs` by variant, from which the runner collects the diagnostics."""
-    return tuple(
-        Basis(point.name, tuple(run_folder(_locate(context, point), run) for run in range(layouts)))
-        for point in study.points
-    )
+
+    def locate_last(point: Point, run: int) -> Path:
+        has_second = _locate(context, point, run, is_second=True) in context.outcomes
+        return _locate(context, point, run, is_second=has_second)
+
+    return tuple(Basis(point.name, tuple(locate_last(point, run) for run in range(layouts))) for point in study.points)
 
 
 def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assumptions:
@@ -195,8 +215,9 @@ def _list_points(study: Study, today: Point | None) -> list[Point]:
     return sorted(points, key=lambda point: point != today)
 
 
-def _locate(context: Context, point: Point) -> Path:
-    return confined(context.folder, "runs", "designs", point.folder)
+def _locate(context: Context, point: Point, run: int, *, is_second: bool) -> Path:
+    folder = confined(context.folder, "runs", "designs", point.folder)
+    return run_folder(folder / "shared-level" if is_second else folder, run)
 
 
 def _create_error(study: Study, reasons: dict[Point, str]) -> ScenarioError:
@@ -211,33 +232,29 @@ def _create_spec(variant: Loaded) -> ScenarioSpec:
     return replace(ScenarioSpec.of(variant, 1), lint=False)
 
 
-def _create_task(
-    study: Study, context: Context, point: Point, folder: Path, work: Callable[[Loaded, _Notify], dict[str, Any]]
-) -> DocumentTask:
+def _create_task(study: Study, context: Context, point: Point, folder: Path, request: _Request) -> DocumentTask:
     label = point.label or study.base.scenario.name
     listener = context.execution.listener
 
     def report(step: str) -> None:
         if listener is not None:
             done = len(context.outcomes)
-            listener(Step(done / max(done + 1, 1 + len(study.points) * study.run_count), f"{label}: {step}"))
+            listener(Step(done / max(done + 1, len(study.points) * study.run_count), f"{label}: {step}"))
 
     return DocumentTask(
         spec=_create_spec(study.variants[point]),
         folder=folder,
         variant=label,
         file_name="design.json",
-        compute=partial(_compute, work),
+        compute=partial(_compute, request),
         notify=report if context.is_in_process else None,
     )
 
 
-def _compute(
-    work: Callable[[Loaded, _Notify], dict[str, Any]], loaded: Loaded, _folder: Path, notify: _Notify
-) -> dict[str, Any]:
+def _compute(request: _Request, loaded: Loaded, _folder: Path, notify: _Notify) -> dict[str, Any]:
     try:
         with blaming(tuple(part.own for part in loaded.policies)):
-            return work(loaded, notify)
+            return _assess(request, loaded, notify)
     except PluginError:
         raise
     except ScenarioError as error:
@@ -252,40 +269,42 @@ def _get_today(loaded: Loaded, notify: _Notify) -> Design:
     return _kept[0]
 
 
-def _choose_assumptions(loaded: Loaded, notify: _Notify, *, is_alone: bool) -> dict[str, Any]:
-    from feitian_sim.experiments.assessment.assumptions import choose_assumptions
-
-    design = _get_today(loaded, notify)
-    # Without another design to compare with, data that does not fit is an error of the input.
-    shrunk = design if is_alone else shrink_to_fit(design)
-    return dump_record(_Result(assumptions=choose_assumptions(shrunk), is_too_small=shrunk is not design))
-
-
-def _raise_level(assumptions: Assumptions, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
-    level = choose_reserved_level(shrink_to_fit(Design(loaded, notify=notify)), assumptions.reserved_level)
-    return dump_record(_Result(assumptions=replace(assumptions, reserved_level=level)))
-
-
 def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any]:
+    from feitian_sim.experiments.assessment.assumptions import describe_assumptions
+
     is_kept = request.is_today and request.run == 0
     design = _get_today(loaded, notify) if is_kept else Design(loaded, request.run, notify)
+    # Without another design to compare with, data that does not fit is an error of the input.
     shrunk = design if request.is_alone else shrink_to_fit(design)
+    level = choose_reserved_level(shrunk) if request.finds_level else request.reserved_level
+    assumptions = replace(describe_assumptions(loaded, level), fill_limit=request.fill_limit)
+    if request.finds_level and level in request.exceedable_levels:
+        return dump_record(_Result(assumptions=assumptions))
     if shrunk is not design:
-        too_small = assess_too_small(design, shrunk, request.assumptions, request.sections)
+        too_small = assess_too_small(design, shrunk, assumptions, request.sections)
         no_switch = None if request.switch_from is None else Missing(TOO_SMALL)
-        return dump_record(_Result(assessment=too_small, switch=no_switch))
+        return dump_record(_Result(assumptions=assumptions, assessment=too_small, switch=no_switch))
     sections = [section for section in request.sections if section != Section.YEARLY or request.yearly is None]
-    assessment = assess(design, request.assumptions, sections, request.incidents, request.metrics)
+    assessment = assess(design, assumptions, sections, request.incidents, request.metrics)
     if request.yearly is not None:
         assessment = replace(assessment, yearly=request.yearly)
-    switch = None
-    if request.switch_from is not None:
-        from feitian_sim.experiments.assessment.switch import measure_switch
-
-        notify("comparing its layout with the current one")
-        switch = measure_switch(_get_today(load_spec(request.switch_from), notify), design)
-    document = dump_record(_Result(assessment=assessment, switch=switch))
+    switch = None if request.switch_from is None else _measure_switch(load_spec(request.switch_from), design)
+    document = dump_record(_Result(assumptions=assumptions, assessment=assessment, switch=switch))
     return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}
+
+
+def _measure_switch(current: Loaded, design: Design) -> Migration | Missing | None:
+    """Return None if the data of the ``current`` design cannot be placed, which its own task reports."""
+    from feitian_sim.experiments.assessment.switch import measure_switch
+
+    today = _get_today(current, design.notify)
+    try:
+        with blaming(tuple(part.own for part in current.policies)):
+            _ = today.runs
+    except ScenarioError:
+        return None
+    design.notify("comparing its layout with the current one")
+    return measure_switch(today, design)
 
 
 def _read_result(outcome: dict[str, Any] | str | None) -> _Result:
