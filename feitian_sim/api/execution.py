@@ -10,9 +10,15 @@ from feitian_sim.experiments.runs.progress import print_note
 from feitian_sim.experiments.studies.result import Execution
 
 
-def execution_of(output: Path, jobs: int, engine: str, scheduler: str | None, figures: bool, **more: Any) -> Execution:
-    """Return the execution for the options of these names; ``more`` sets other fields. Notes go to stderr."""
-    return Execution(output, engine_of(engine, jobs, scheduler), draw if figures else None, **more)
+def execution_of(
+    output: Path, jobs: int | None, engine: str, scheduler: str | None, figures: bool, **more: Any
+) -> Execution:
+    """Return the execution for the options of these names; ``more`` sets other fields. Notes go to stderr.
+
+    Without ``jobs``, the study chooses their number.
+    """
+    chosen = engine_of(engine, jobs or 1, scheduler)
+    return Execution(output, chosen, draw if figures else None, chooses_jobs=jobs is None, **more)
 
 
 def draw(folder: Path) -> list[Path]:

@@ -39,7 +39,7 @@ _DEFAULT = "check/platform"
     "The last seed runs in full, so the total is usually higher.",
 )
 @click.option("--seed", "first", type=click.IntRange(min=0), default=0, show_default=True, help="The first seed.")
-@click.option("--jobs", "-j", type=click.IntRange(min=1), default=1, show_default=True, help="Number of processes.")
+@options.jobs
 @click.option(
     "--profile",
     metavar="NAME",
@@ -62,7 +62,7 @@ def check_command(
     seeds: int | None,
     budget: int | None,
     first: int,
-    jobs: int,
+    jobs: int | None,
     profile: str | None,
     overrides: tuple[str, ...],
     data: tuple[Path, ...],
@@ -86,6 +86,7 @@ def check_command(
     from feitian_sim.experiments.shipped_scenarios import shipped_scenario
     from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
     from feitian_sim.scenario import load
+    from feitian_sim.scenario.lint.batched_limits import choose_jobs
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     files = files or (shipped_scenario(_DEFAULT).path,)
@@ -108,7 +109,7 @@ def check_command(
                         generator,
                         first,
                         seeds,
-                        jobs,
+                        jobs or choose_jobs([generator.loaded.scenario]),
                         reported,
                         None if keep_going else SHRUNK,
                         coverage=coverage,

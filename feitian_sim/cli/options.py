@@ -87,9 +87,12 @@ vary = click.option(
     "a key as it is. Default: the file's sweep. Repeatable.",
 )  # fmt: skip
 dry_run = click.option("--dry-run", is_flag=True, help="Only show what would be run, and how long it would take.")
+jobs = click.option(
+    "-j", "--jobs", type=click.IntRange(1, 1024), help="Number of processes. Default: all cores, as far as memory allows."
+)
 #: How a study is executed and printed.
 execution = combined(
-    click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes."),
+    jobs,
     click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
                  help="What runs the simulations."),
     click.option("--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers."),

@@ -112,10 +112,11 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
     return ExitCode.SOME_FAILED if result.failures else ExitCode.FAILED if result.outcome == "missed" else ExitCode.DONE
 
 
-def _print_dry_run(params: StudyKind, study: Study, jobs: int, as_json: bool, quiet: bool) -> ExitCode:
+def _print_dry_run(params: StudyKind, study: Study, jobs: int | None, as_json: bool, quiet: bool) -> ExitCode:
     """Print the planned runs and their estimated cost."""
     from feitian_sim.experiments.estimate.estimate import PILOT_S
 
+    jobs = jobs or params.choose_jobs(study)
     variants, count = list(study.variants.values()), len(study.points)
     # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.
     if count > _PILOT_POINTS:

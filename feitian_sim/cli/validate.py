@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import closing
 from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -12,6 +13,7 @@ from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.validation.validate import Validated
@@ -20,10 +22,13 @@ if TYPE_CHECKING:
 @click.command("validate", short_help="Compare simulated results with published ones.")
 @click.argument("names", nargs=-1, metavar="[NAME|FILE]...")
 @click.option("--quick", is_flag=True, help="Run only those that take less than 10 s.")
+@options.jobs
 @options.as_json
 @options.data
 @options.quiet
-def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: tuple[Path, ...], quiet: bool) -> ExitCode:
+def validate_command(
+    names: tuple[str, ...], quick: bool, jobs: int | None, as_json: bool, data: tuple[Path, ...], quiet: bool
+) -> ExitCode:
     """Compare simulated results with published ones, for shipped validations (all by default) or scenario files.
 
     The shipped validations are installed with the package. NAME is one of those that `feitian list scenarios` shows as
@@ -40,20 +45,26 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: t
     code is then 2 if it was requested by name, or if no other one ran.
     """
     from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.progress import ACTIVITY
     from feitian_sim.experiments.shipped_scenarios import validations
     from feitian_sim.experiments.validation.agreement import count_agreement
-    from feitian_sim.experiments.validation.validate import count_verdicts, validate
+    from feitian_sim.experiments.validation.validate import count_verdicts, validate_all
 
     rows: list[Validated] = []
-    with interruptible():
-        for path in validations(names):
+    paths = validations(names)
+    with (
+        interruptible(),
+        shown_progress(quiet, first_step="loading the scenarios") as listener,
+        closing(validate_all(paths, quick=quick, data=data, jobs=jobs, listener=listener)) as results,
+    ):
+        for path in paths:
+            ACTIVITY.step = f"validating {path.stem}"
             if not quiet:
-                click.echo(f"{path.stem} ...", err=True)
-            warnings: list[str] = []
-            with shown_progress(quiet, first_step=f"validating {path.stem}") as listener:
-                rows += validate(path, quick=quick, data=data, listener=listener, warn=warnings.append)
-            for warning in dict.fromkeys(warnings):
-                click.echo(f"warning: {path.stem}: {warning}", err=True)
+                print_message(f"{path.stem} ...")
+            own_rows, warnings = next(results)
+            rows += own_rows
+            for warning in warnings:
+                print_message(f"warning: {path.stem}: {warning}")
     counts = count_verdicts((row.class_, row.verdict) for row in rows)
     agreement = count_agreement(
         (row.published, row.simulated) for row in rows if row.class_ == "prediction" and row.left_out is None

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import resource
-from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path, PurePosixPath
+from pathlib import Path
+
+from feitian_sim.kernel.cgroups import list_cgroup_folders
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +30,8 @@ def memory_limits(root: Path = Path("/")) -> list[MemoryLimit]:
     Swap is not counted. ``root`` is the folder that holds ``proc`` and ``sys``. Sources: cgroups(7), getrlimit(2).
     """
     limits = [MemoryLimit(os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"), "this machine")]
-    for file in _cgroup_files(root):
+    for version, folder in list_cgroup_folders("memory", root):
+        file = folder / ("memory.limit_in_bytes" if version == 1 else "memory.max")
         # Without a limit, cgroup v2 says "max", and v1 gives a number beyond any machine.
         with suppress(OSError, ValueError):
             if (size_bytes := int(file.read_text(encoding="ascii"))) < limits[0].size_bytes:
@@ -40,20 +42,3 @@ def memory_limits(root: Path = Path("/")) -> list[MemoryLimit]:
                 MemoryLimit(size_bytes, source, is_per_process=True, counts_address_space=kind == resource.RLIMIT_AS)
             )
     return limits
-
-
-def _cgroup_files(root: Path) -> Iterator[Path]:
-    """Yield the possible limit files of this process's cgroups and of their ancestors, whose limits apply too.
-
-    A container without a cgroup namespace sees the host's path, but has its own cgroup mounted as the topmost one.
-    """
-    try:
-        lines = (root / "proc/self/cgroup").read_text(encoding="utf-8", errors="surrogateescape").splitlines()
-    except OSError:
-        return
-    for line in lines:
-        _, controllers, path = line.split(":", 2)
-        if not controllers or "memory" in controllers.split(","):
-            mount, name = ("memory", "memory.limit_in_bytes") if controllers else ("", "memory.max")
-            group = PurePosixPath(path.lstrip("/"))
-            yield from (root / "sys/fs/cgroup" / mount / folder / name for folder in (group, *group.parents))

@@ -14,6 +14,7 @@ from concurrent.futures import Future, ProcessPoolExecutor
 from dataclasses import dataclass, field
 from functools import cache
 from itertools import islice
+from pathlib import Path
 
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.cost_limits import scenario_limits
@@ -131,7 +132,7 @@ def search_seeds(
     found = SearchResult()
     numbers = range(first, first + (seeds or sys.maxsize))
     size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
-    pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 else []
+    pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 and len(numbers) > 1 else []
 
     findings = (
         _run_in_workers(generator, iter(numbers), pools, size, coverage)
@@ -173,7 +174,7 @@ def _run_in_workers(
 
     def launch(pool: ProcessPoolExecutor) -> None:
         if batch := list(islice(seeds, size)):
-            scenario = loaded.origin, loaded.overrides, generator.profile
+            scenario = loaded.origin, loaded.overrides, tuple(loaded.data_dirs), generator.profile
             in_order.append(pool.submit(evaluate_batch, *scenario, batch, coverage, kinds, generator.limits))
             running[in_order[-1]] = pool
 
@@ -189,13 +190,14 @@ def _run_in_workers(
 
 
 @cache
-def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialGenerator:
-    return TrialGenerator(load(path, overrides), profile)
+def _generator(path: Origin, overrides: tuple[str, ...], data: tuple[Path, ...], profile: str) -> TrialGenerator:
+    return TrialGenerator(load(path, overrides, data=data), profile)
 
 
 def evaluate_batch(
     path: Origin,
     overrides: tuple[str, ...],
+    data: tuple[Path, ...],
     profile: str,
     seeds: list[int],
     coverage: bool,
@@ -203,7 +205,7 @@ def evaluate_batch(
     limits: Mapping[str, int] | None,
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
-    generator = _generator(path, overrides, profile)
+    generator = _generator(path, overrides, data, profile)
     generator.limits = limits
     if kinds is not None:
         generator.trigger_kinds = kinds

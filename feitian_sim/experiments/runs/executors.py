@@ -7,13 +7,14 @@ can be on any machine that can access the results folder.
 
 from __future__ import annotations
 
+import gc
 import multiprocessing
 import os
 import signal
 import sys
 import threading
 from collections import Counter, deque
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import ExitStack
@@ -28,19 +29,21 @@ from types import ModuleType
 from typing import Any, Protocol, TypeVar
 
 from feitian_sim.experiments.results.signals import raise_if_requested
-from feitian_sim.experiments.runs.progress import print_note
+from feitian_sim.experiments.runs.progress import ACTIVITY, print_note
 from feitian_sim.experiments.runs.same_code import inherited, source_hash
 from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason, other_code, run_task_on_worker
-from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
 from feitian_sim.process_lock import released
 from feitian_sim.scenario.platform.layouts import release_layout
 
 _R = TypeVar("_R")
+_T = TypeVar("_T")
 #: A run is abandoned after this many of its processes were killed.
 _DEATHS = 2
 _CHECK_EVERY_S = 0.5
 _DASK_TIMEOUT_S = 10
+_MAX_STEP_CHARACTERS = 120
 #: The process ids of the local workers that are compiling a loop.
 _compiling_workers: set[int] = set()
 
@@ -136,6 +139,7 @@ class LocalEngine:
         finally:
             if running:
                 self.close()
+            ACTIVITY.part = ""
 
 
 def wait_for_any(futures: Iterable[Future[_R]]) -> set[Future[_R]]:
@@ -143,21 +147,25 @@ def wait_for_any(futures: Iterable[Future[_R]]) -> set[Future[_R]]:
     with released():
         done, _ = wait(futures, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
     raise_if_requested()
-    _relay_compilations()
+    _receive_reports()
     return done
 
 
 @cache
-def _open_compilation_pipe() -> tuple[Connection, Connection]:
-    """Return both ends of the pipe into which local workers write when they start and stop to compile."""
+def _open_report_pipe() -> tuple[Connection, Connection]:
+    """Return both ends of the pipe into which local workers write their steps and their compilations."""
     return multiprocessing.Pipe(duplex=False)
 
 
-def _relay_compilations() -> None:
-    """Report in this process whether any of its local workers is compiling."""
-    receiver, _ = _open_compilation_pipe()
+def _receive_reports() -> None:
+    """Show in this process the latest step of its local workers, and whether any of them is compiling."""
+    receiver, _ = _open_report_pipe()
     while receiver.poll():
-        process_id, is_active = receiver.recv()
+        report = receiver.recv()
+        if isinstance(report, str):
+            ACTIVITY.part = report
+            continue
+        process_id, is_active = report
         if is_active:
             _compiling_workers.add(process_id)
         else:
@@ -180,7 +188,7 @@ class DaskEngine:
     """Executes tasks on Dask workers: those at ``address``, or ``jobs`` new ones on this machine."""
 
     def __init__(self, address: str | None, jobs: int) -> None:
-        self._address = address
+        self.address = address
         self.jobs = jobs
         self._stack = ExitStack()
         self._executor: Executor | None = None
@@ -214,16 +222,16 @@ class DaskEngine:
         yield from self._through(self._executor, tasks)
 
     def _client(self, distributed: Any) -> Any:
-        if self._address is None:
+        if self.address is None:
             cluster = distributed.LocalCluster(
                 n_workers=self.jobs, threads_per_worker=1, dashboard_address=None, silence_logs=50
             )
             return distributed.Client(cluster)
         try:
-            return distributed.Client(self._address, timeout=_DASK_TIMEOUT_S)
+            return distributed.Client(self.address, timeout=_DASK_TIMEOUT_S)
         except (OSError, ValueError) as error:
             raise EnvironmentFailure(
-                f"no Dask scheduler answers at {self._address} ({error}): start one with `dask scheduler`, or leave the "
+                f"no Dask scheduler answers at {self.address} ({error}): start one with `dask scheduler`, or leave the "
                 "address out for workers on this machine"
             ) from None
 
@@ -280,13 +288,43 @@ def one_process() -> ProcessPoolExecutor:
     context.set_forkserver_preload(["feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring"])
     with inherited():
         forkserver.ensure_running()
-    _, sender = _open_compilation_pipe()
-    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_start_worker, initargs=(sender,))
+    _, sender = _open_report_pipe()
+    arguments = sender, gc.get_threshold()
+    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_start_worker, initargs=arguments)
 
 
-def _start_worker(compilations: Connection) -> None:
-    """Ignore Ctrl-C, which the parent handles, report compilations to the parent, and end when the parent ends."""
-    set_compilation_listener(lambda is_active: compilations.send((os.getpid(), is_active)))
+def map_in_workers(function: Callable[[_T], _R], items: Sequence[_T], jobs: int) -> Generator[_R, None, None]:
+    """Yield ``function(item)`` for each item, in order, computed in ``jobs`` processes. Close it to end them.
+
+    An error is raised in the turn of its item; it is EnvironmentFailure if the process was killed.
+    """
+    pools = [one_process() for _ in range(min(jobs, len(items)))]
+    idle = list(pools)
+    waiting = deque(items)
+    running: dict[Future[_R], ProcessPoolExecutor] = {}
+    in_order: deque[Future[_R]] = deque()
+    try:
+        while waiting or running:
+            while waiting and idle:
+                pool = idle.pop()
+                in_order.append(pool.submit(function, waiting.popleft()))
+                running[in_order[-1]] = pool
+            idle += [running.pop(future) for future in wait_for_any(running)]
+            while in_order and in_order[0] not in running:
+                yield in_order.popleft().result()
+    except BrokenProcessPool:
+        raise EnvironmentFailure("a worker process was killed: out of memory? Use fewer processes with -j") from None
+    finally:
+        for pool in pools:
+            _kill(pool)
+
+
+def _start_worker(reports: Connection, gc_thresholds: tuple[int, int, int]) -> None:
+    """Ignore Ctrl-C, which the parent handles, report to the parent, and end when the parent ends."""
+    gc.set_threshold(*gc_thresholds)
+    set_compilation_listener(lambda is_active: reports.send((os.getpid(), is_active)))
+    # All workers share the pipe, and only a short write is atomic.
+    ACTIVITY.relay = lambda step: reports.send(step[:_MAX_STEP_CHARACTERS])
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     parent = multiprocessing.parent_process()
     if parent is not None:
@@ -305,7 +343,7 @@ def _kill(pool: ProcessPoolExecutor) -> None:
     for process in processes:
         process.kill()
     # A killed worker does not report the end of its compilation.
-    _relay_compilations()
+    _receive_reports()
     _compiling_workers.difference_update(process.pid for process in processes)
     report_compilation(bool(_compiling_workers))
 
@@ -320,11 +358,10 @@ def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R |
 
 
 def _result(future: Future[_R | str]) -> _R | str:
+    """Return the outcome of a local worker's task. An error of the simulator is raised, as it is without workers."""
     try:
         return future.result()
-    except BrokenProcessPool:
-        raise
-    except Exception as error:
+    except ScenarioError as error:
         return failure_reason(error)
 
 

@@ -60,6 +60,8 @@ class Activity:
     step: str = ""
     #: The current part of the step, if that part reports no progress.
     part: str = ""
+    #: In a local worker: sends a text to the parent, which shows it as its ``part``.
+    relay: Callable[[str], None] = lambda _: None
 
     def __str__(self) -> str:
         return "; ".join(filter(None, (self.part, self.step)))

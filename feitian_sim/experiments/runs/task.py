@@ -10,7 +10,7 @@ import json
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from time import process_time
 from typing import Any, Protocol, TypeVar
@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.event_files import StoredEvents, recorder_f
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.experiments.results.utilisation import write_utilisation
-from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, staged_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.segments import measure_segments, write_segments
@@ -169,7 +169,7 @@ def run_task(task: Task) -> Outcome:
                 loaded = replace(loaded, reuses_layout=True)
             if task.without_faults:
                 loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": ()}))
-            reporter, position = task.progress or (ProgressReporter(None, 1, loaded.scenario.duration / SECOND), 0)
+            reporter, position = task.progress or (_create_relaying_reporter(task, loaded), 0)
             recorder = recorder_for(task.events)
             with recording() if task.records_reads else nullcontext() as reads:
                 done = run_once(
@@ -200,6 +200,15 @@ def run_task(task: Task) -> Outcome:
     return done.record
 
 
+def _create_relaying_reporter(task: Task, loaded: Loaded) -> ProgressReporter:
+    name = ", ".join(filter(None, (task.variant, f"run {task.run}")))
+    return ProgressReporter(lambda progress: _relay(name, progress.label), 1, loaded.scenario.duration / SECOND)
+
+
+def _relay(name: str, step: str) -> None:
+    ACTIVITY.relay(f"{name}: {step}")
+
+
 class PluginReason(str):
     """Why a task failed, if the cause is an error of a plug-in."""
 
@@ -221,7 +230,8 @@ class DocumentTask:
     """A :class:`Job` whose result is a JSON document, stored as ``file_name``.
 
     ``compute`` is a function at the top of a module. It receives the scenario, a folder for further files, and
-    ``notify``, which takes a progress message and can only be set for a task in this process.
+    ``notify``, which takes a progress message and can only be set for a task in this process. By default, a local worker
+    relays the messages to its parent.
     """
 
     spec: ScenarioSpec
@@ -241,7 +251,8 @@ class DocumentTask:
         started_s = process_time()
         with trusting(self.spec.trust), staged_run(self.folder) as staged, wrapping_os_errors(self.folder):
             try:
-                document = self.compute(load_spec(self.spec), make_folder(staged), self.notify or (lambda _: None))
+                notify = self.notify or partial(_relay, self.variant)
+                document = self.compute(load_spec(self.spec), make_folder(staged), notify)
             except PluginError as error:
                 return PluginReason(error)
             except (ScenarioError, SimulatedError) as error:

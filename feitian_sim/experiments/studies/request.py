@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.estimate.estimate import Estimated
     from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
     from feitian_sim.scenario import Loaded
+from feitian_sim.kernel.cores import count_usable_cores
+from feitian_sim.scenario.lint.batched_limits import max_jobs
 
 
 class StudyKind(BaseModel, ABC):
@@ -72,6 +74,18 @@ class StudyKind(BaseModel, ABC):
         from feitian_sim.experiments.estimate.estimate import estimate
 
         return estimate(variant, pilot_s)
+
+    def has_several_tasks(self, study: Study) -> bool:
+        """Return whether the study may have tasks that can run at the same time."""
+        return self.is_search or len(study.points) * study.run_count > 1
+
+    def count_fitting_jobs(self, study: Study) -> int:
+        """Return how many tasks of the study fit into the memory at once; at least 1."""
+        return max(1, min(max_jobs(variant.scenario) for variant in study.variants.values()))
+
+    def choose_jobs(self, study: Study) -> int:
+        """Return the number of processes of a command without ``--jobs``."""
+        return min(count_usable_cores(), self.count_fitting_jobs(study)) if self.has_several_tasks(study) else 1
 
     @abstractmethod
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:

@@ -82,6 +82,8 @@ class Execution:
     notify: Callable[[str], None] = print_note
     #: Whether to execute every task, even if an earlier execution has stored its result.
     fresh: bool = False
+    #: Whether the runner replaces the engine's number of jobs by :meth:`.request.StudyKind.choose_jobs`.
+    chooses_jobs: bool = False
 
 
 @dataclass(slots=True)

@@ -57,6 +57,10 @@ class Run(StudyKind):
         """See :class:`.request.StudyKind`."""
         return study.base.result_name
 
+    def has_several_tasks(self, study: Study) -> bool:
+        """See :class:`.request.StudyKind`."""
+        return study.base.scenario.baseline or super().has_several_tasks(study)
+
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Experiment]]:
         """See :class:`.request.StudyKind`. Raises ScenarioError if a run fails in another process."""
         tasks, count = self._tasks(study, context), study.run_count

@@ -29,7 +29,7 @@ from feitian_sim.experiments.results.ownership import is_presentation, list_own_
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import write_json
-from feitian_sim.experiments.runs.executors import LocalEngine
+from feitian_sim.experiments.runs.executors import DaskEngine, Engine, LocalEngine, engine_of
 from feitian_sim.experiments.runs.progress import ACTIVITY, Step
 from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
@@ -41,14 +41,13 @@ from feitian_sim.experiments.studies.axis_checks import (
     warn_of_unused_axes,
 )
 from feitian_sim.experiments.studies.basis import group_diagnostics
-from feitian_sim.experiments.studies.request import Provenance, StudyRequest, read_source_files
+from feitian_sim.experiments.studies.request import Provenance, StudyKind, StudyRequest, read_source_files
 from feitian_sim.experiments.studies.result import Context, Execution, StudyResult
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.diagnostic import create_failure, dump_diagnostics, format_failures, sort_diagnostics
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.scenario.lint.batched_limits import max_jobs
 from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.resolved import resolved_overrides
 
@@ -80,11 +79,7 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
             "or start again"
         )
     execution.on_start(study)
-    if isinstance(engine := execution.engine, LocalEngine):
-        jobs = max(1, min(max_jobs(variant.scenario) for variant in study.variants.values()))
-        if jobs < engine.jobs:
-            execution.notify(f"the memory is enough for {jobs} of the {engine.jobs} jobs at once")
-            execution = replace(execution, engine=LocalEngine(jobs))
+    execution = replace(execution, engine=_fit_engine(request.params, study, execution))
 
     def is_reusable(earlier: Path) -> bool:
         if execution.fresh:
@@ -108,6 +103,18 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
         finally:
             for path, description in folder.set_aside.items():
                 execution.notify(f"{description} are kept in {path}")
+
+
+def _fit_engine(kind: StudyKind, study: Study, execution: Execution) -> Engine:
+    """Return the engine with the number of jobs that the study chooses, or with no more than fit into the memory."""
+    engine = execution.engine
+    if execution.chooses_jobs:
+        jobs = kind.choose_jobs(study)
+        return DaskEngine(engine.address, jobs) if isinstance(engine, DaskEngine) else engine_of("local", jobs)
+    if isinstance(engine, LocalEngine) and (jobs := kind.count_fitting_jobs(study)) < engine.jobs:
+        execution.notify(f"the memory is enough for {jobs} of the {engine.jobs} jobs at once")
+        return LocalEngine(jobs)
+    return engine
 
 
 class _Runner:

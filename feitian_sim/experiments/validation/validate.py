@@ -11,23 +11,27 @@ import json
 import math
 import re
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Generator, Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.manifest import list_reported
 from feitian_sim.experiments.results.statistics import interval, mean
 from feitian_sim.experiments.results.summary import plain
+from feitian_sim.experiments.runs.executors import map_in_workers
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
+from feitian_sim.kernel.cores import count_usable_cores
 from feitian_sim.kernel.measures.diagnostic import format_warnings
 from feitian_sim.kernel.measures.metric import AtLeast, Tables, upper_bound
 from feitian_sim.kernel.settings.data_files import check_columns, find_data_file, open_text
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.lint.batched_limits import choose_jobs
 from feitian_sim.scenario.recordings import build_timeline, read_recording
 from feitian_sim.scenario.validation_config import (
     CLASSES,
@@ -150,6 +154,30 @@ def validate(
     except MissingDataError as error:
         return left_out_rows(loaded, str(error))
     return rows + _not_expressed(loaded, validation)
+
+
+def validate_all(
+    paths: Sequence[Path], *, quick: bool, data: tuple[Path, ...], jobs: int | None, listener: Listener | None
+) -> Generator[tuple[list[Validated], list[str]], None, None]:
+    """Yield the rows and the warnings of each scenario, in order; see :func:`validate`. Close it to end the workers.
+
+    Without ``jobs``, all cores are used as far as memory allows. Only a single process reports to ``listener``.
+    """
+    if jobs is None and len(paths) > 1 and count_usable_cores() > 1:
+        jobs = choose_jobs(load(path, data=data).scenario for path in paths)
+    validate_one = partial(_validate_with_warnings, quick=quick, data=data)
+    if jobs is None or min(jobs, len(paths)) == 1:
+        yield from (validate_one(path, listener=listener) for path in paths)
+    else:
+        yield from map_in_workers(validate_one, paths, jobs)
+
+
+def _validate_with_warnings(
+    path: Path, *, quick: bool, data: tuple[Path, ...], listener: Listener | None = None
+) -> tuple[list[Validated], list[str]]:
+    warnings: list[str] = []
+    rows = validate(path, quick=quick, data=data, listener=listener, warn=warnings.append)
+    return rows, list(dict.fromkeys(warnings))
 
 
 def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
