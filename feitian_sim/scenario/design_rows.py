@@ -150,9 +150,9 @@ def _list_rows() -> Iterator[DesignRow]:
         unit="ratio",
         better=None,
         definition="The highest row of the table *Utilisation during repair* in a run that loses the unit with the "
-        "longest repair. For hardware, it is the utilisation of the busiest disk or link. For concurrent repairs, it is "
-        "the share of the time at their limit; they do not count if the repair fills some hardware, which keeps them all "
-        "taken.",
+        "longest repair, within 3 %. For hardware, it is the utilisation of the busiest disk or link. For concurrent "
+        "repairs, it is the share of the time at their limit; they do not count if the repair fills some hardware, which "
+        "keeps them all taken.",
     )
     yield from _list_loss_rows(
         "named", f"the failure of a {ANY_UNIT}", "It is of a loss that is named in brackets, such as `[machine=ada]`."

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Utilisation
+from feitian_sim.experiments.assessment.model import Missing, Utilisation
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.utilisation import measure_worst_utilisation
 from feitian_sim.scenario import Loaded, load
@@ -57,7 +57,7 @@ def test_the_setup_counts_only_known_racks(tmp_path: Path, racks: str, phrase: s
 )
 def test_the_most_utilised_resource_is_the_one_that_was_made_scarce(tmp_path: Path, override: str, resource: str) -> None:
     design = Design(load_cluster(tmp_path, override))
-    utilisation = measure_worst_utilisation(design, ASSUMPTIONS)
+    utilisation = measure_worst_utilisation(design, ASSUMPTIONS, Missing("no load"))
     assert isinstance(utilisation, Utilisation)
     assert resource in utilisation.resource
     assert utilisation.ratio > 0.9
