@@ -34,8 +34,10 @@ pangu: {placement: "mine.py:Single", chunk_size: 100MB, dataset: {bytes: 2PB, fi
         (["pangu.spread={rack: 1}"], "about 190 minutes before each run starts. Define sampling"),
         (
             ["pangu.model=batched", "pangu.max_pieces=1000000", "pangu.survey={}"],
-            "32 s before each run starts (32 minutes in `feitian assess`)",
+            "32 s before each run starts. Define",
         ),
+        (["pangu.model=batched"], "(`feitian assess` places only as many as it needs)"),
+        (["pangu.model=batched", "pangu.max_pieces=15000"], None),
         (["pangu.dataset.bytes=1TB"], None),
         (["pangu.placement=mine.py:Bulk"], None),
         (["pangu.placement=mine.py:Bulk", "pangu.spread={rack: 1}"], None),

@@ -28,7 +28,7 @@ def survey_layout(design: Design) -> Survey:
         cluster=scenario.cluster,
         config=config,
         requested=config.survey or SurveyConfig(),
-        disk_bytes=None if design.unbatched_reason else design.losses.fills.estimate_bytes(),
+        disk_bytes=None if design.unbatched_reason else design.refine().losses.fills.estimate_bytes(),
     )
     if warning := low_fill_warning(config, scenario.cluster, "loss probabilities, copysets, scatter width and imbalance"):
         design.diagnostics.append(create_warning("low-fill", warning))

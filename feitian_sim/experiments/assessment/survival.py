@@ -38,7 +38,7 @@ def list_pieces(design: Design) -> tuple[Layout, Disks, PlacementPolicy]:
     """Return the server and the disk of each piece, and the prepared policy. Raises ScenarioError."""
     if design.unbatched_reason:
         return _place_all_chunks(design.loaded.reload_plugins(), design.run)
-    placed = design.runs.layout
+    placed = design.refine().runs.layout
     layout = placed.list_rows(design.config)
     return layout, assign_disks(layout, placed.policy, placed.disks), placed.policy
 

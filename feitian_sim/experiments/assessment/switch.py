@@ -53,8 +53,8 @@ def measure_switch(today: Design, other: Design) -> Migration | Missing:
     Added replicas count, and so do the pieces on a disk that ``other`` lacks. A disk stays if its machine's name, its
     number, its capacity and its speed do. Raises ScenarioError if the data of either design cannot be placed.
     """
-    old = today.runs.layout
-    new = other.runs.layout
+    old = today.refine().runs.layout
+    new = other.refine().runs.layout
     stored_bytes = int(old.used_bytes.sum())
     if not stored_bytes or not new.data_bytes:
         return Missing("there is no data")

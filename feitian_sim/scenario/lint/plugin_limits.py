@@ -59,30 +59,39 @@ def find_unassessed(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Pr
             yield Problem(part.position, message, part.key)
 
 
+def lacks_bulk_method(scenario: Scenario, parts: Iterable[OwnPart]) -> bool:
+    """Return whether a user's placement policy is called for each piece of the dataset."""
+    pangu = scenario.pangu
+    part = next((part for part in parts if part.key == "pangu.placement"), None)
+    if pangu is None or part is None or not isinstance(policy := part.create(), PlacementPolicy):
+        return False
+    kind = type(policy)
+    if pangu.spread is None:
+        return kind.place_many is PlacementPolicy.place_many
+    # A spread rule bypasses ``place_many``.
+    has_groups = kind.groups_on is not PlacementPolicy.groups_on or kind.pools is not PlacementPolicy.pools
+    samples = is_vectorised(policy, "sampling", "place", "next_server") and policy.sampling() is not None
+    return not has_groups and not samples
+
+
 def warn_of_slow_placement(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Problem]:
     """Warn, with the expected time, if a user's policy places a large dataset one chunk at a time."""
     pangu = scenario.pangu
     part = next((part for part in parts if part.key == "pangu.placement" and part.own.is_imported), None)
-    if pangu is None or part is None or not isinstance(policy := part.create(), PlacementPolicy):
+    if pangu is None or part is None or not lacks_bulk_method(scenario, [part]):
         return
-    kind = type(policy)
-    if pangu.spread is None:
-        is_slow, method = kind.place_many is PlacementPolicy.place_many, "place_many"
-    else:
-        # A spread rule bypasses ``place_many``.
-        has_groups = kind.groups_on is not PlacementPolicy.groups_on or kind.pools is not PlacementPolicy.pools
-        samples = is_vectorised(policy, "sampling", "place", "next_server") and policy.sampling() is not None
-        is_slow, method = not has_groups and not samples, "sampling, groups_on or pools"
+    method = "place_many" if pangu.spread is None else "sampling, groups_on or pools"
     fixed_s, per_server_s = _PER_PIECE_S if pangu.spread is None else _PER_PIECE_UNDER_RULE_S
     piece_s = fixed_s + per_server_s * scenario.cluster.server_count
     all_pieces = pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width
     weight = choose_weight(pangu, scenario.cluster, list_absent(scenario)) if scenario.is_batched else 1
     pieces = math.ceil(all_pieces / weight)
-    if is_slow and max(all_pieces, pieces * scenario.runs) * piece_s >= _SLOW_S:
-        whole = f" ({_format_time(all_pieces * piece_s)} in `feitian assess`)" if pieces < all_pieces else ""
+    if pieces * scenario.runs * piece_s >= _SLOW_S:
+        has_default_table = scenario.is_batched and not pangu.max_pieces
+        exception = " (`feitian assess` places only as many as it needs)" if has_default_table else ""
         message = (
             f"{part.reference} has no bulk method, so it is called for each of {pieces:,} replicas or pieces: expect "
-            f"about {_format_time(pieces * piece_s)} before each run starts{whole}. Define {method}, or make "
+            f"about {_format_time(pieces * piece_s)} before each run starts{exception}. Define {method}, or make "
             "pangu.dataset.bytes smaller"
         )
         yield Problem(part.position, message, part.key)
