@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.assessment.rows import COST_ROWS
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.pangu.survey.measures import usd_per_year
 from feitian_sim.report.sections.design_table import tabulate_designs
@@ -48,6 +49,8 @@ def test_each_quantity_is_identical_in_all_commands(
     for command, own in cells.items():
         assert own == {name: cells["assess"][name] for name in own}, command
     for row in tabulate_designs(tables["quick"]).value_rows:
-        assert " ".join(map(str, row.cells)) in imported
+        # A dump has no prices, so an import prints no costs.
+        is_cost = any(name in COST_ROWS for name in row.metrics)
+        assert (" ".join(map(str, row.cells)) in imported) != is_cost
     yearly_usd = cells["quick"]["design.usd_per_tb_year"].value * cells["quick"]["design.capacity_bytes"].value / 1e12
     assert yearly_usd == pytest.approx(usd_per_year(load("c.yaml").scenario.cluster), rel=1e-12)
