@@ -224,10 +224,13 @@ def _run(code: _Code, scenario: str, policies: tuple[str, ...], options: tuple[s
         Path(folder, "scenario.yaml").write_text(scenario, encoding="utf-8")
         Path(folder, "ring.py").write_text(_RING, encoding="utf-8")
         before = os.times()
-        # The command's table shows that each policy has a result. Standard output is for the table of benchmarks.
         reaped = [sys.executable, "-c", _REAPER, *command]
-        subprocess.run(reaped, cwd=folder, env=environment, stdout=sys.stderr, check=True)
+        done = subprocess.run(
+            reaped, cwd=folder, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
+        )
         after = os.times()
+        if done.returncode:
+            raise SystemExit(f"{done.stdout}feitian {subcommand} has failed with exit code {done.returncode}")
         return _Cost(
             cpu_s=after.children_user + after.children_system - before.children_user - before.children_system,
             wall_s=after.elapsed - before.elapsed,
