@@ -97,7 +97,7 @@ def estimate_data_bytes(config: PanguConfig, raw_bytes: float) -> int:
     pieces = round_up(with_parities(lengths, scheme), config.allocation_unit)
     full_piece_bytes = config.chunk_size + -config.chunk_size % config.allocation_unit
     stored_bytes: int = int(pieces.sum()) + sum(full_stripes.tolist()) * scheme.width * full_piece_bytes
-    return max(1, round(raw_bytes * sum(map(int, sizes)) / stored_bytes))
+    return max(1, round(raw_bytes * sum(map(int, sizes.tolist())) / stored_bytes))
 
 
 def laid_out(

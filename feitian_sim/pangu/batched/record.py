@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import struct
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, Self, TypeVar, cast, overload
 
@@ -42,9 +43,12 @@ else:
     _Scalar = np.void
 
 
-def _define_field(name: str) -> property:
+def _define_field(name: str, dtype: np.dtype[Any], offset: int) -> property:
+    # Several times faster than ``record[name].item()``.
+    unpack = struct.Struct(dtype.char).unpack_from
+
     def load(record: Any) -> Any:
-        return record[name].item()
+        return unpack(record, offset)[0]
 
     def store(record: Any, value: Any) -> None:
         record[name] = value
@@ -63,8 +67,8 @@ class Record(_Scalar):
     def __init_subclass__(cls) -> None:
         fields = [(name, _FORMATS[kind]) for name, kind in cls.__annotations__.items()]
         cls._dtype = np.dtype((cls, np.dtype(fields, align=True)))
-        for name, _ in fields:
-            setattr(cls, name, _define_field(name))
+        for name, (dtype, offset, *_) in (cls._dtype.fields or {}).items():
+            setattr(cls, name, _define_field(name, dtype, offset))
 
     def __copy__(self) -> Self:
         # numpy's own copy has no array behind it, so an interpreted loop could not write to it.

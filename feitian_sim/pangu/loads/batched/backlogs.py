@@ -45,6 +45,8 @@ class Backlogs:
         self._queued = flows.copy()
         self._queued[traffic.disks["read_link"]] += traffic.disks["waiting"]
         links = np.flatnonzero(self._queued >= _MIN_BACKLOG)
+        if not len(links):
+            return
         # Flows only pass through a link that does not limit them.
         passing = flows[links] * (traffic.links["share"][links] >= UNLIMITED)
         links = links[self._queued[links] - passing >= _MIN_BACKLOG]
