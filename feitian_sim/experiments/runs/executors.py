@@ -44,6 +44,8 @@ _DEATHS = 2
 _CHECK_EVERY_S = 0.5
 _DASK_TIMEOUT_S = 10
 _MAX_STEP_CHARACTERS = 120
+#: What every worker needs.
+_WORKER_MODULES = ("feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring")
 #: The process ids of the local workers that are compiling a loop.
 _compiling_workers: set[int] = set()
 
@@ -87,6 +89,8 @@ class LocalEngine:
 
     def __init__(self, jobs: int) -> None:
         self.jobs = jobs
+        #: See :func:`one_process`.
+        self.worker_modules: Sequence[str] = ()
         self._pools: list[ProcessPoolExecutor] = []
 
     def close(self) -> None:
@@ -99,7 +103,7 @@ class LocalEngine:
         waiting = deque(tasks)
         deaths: Counter[int] = Counter()
         pools = self._pools
-        pools += [one_process() for _ in range(min(self.jobs, len(waiting)) - len(pools))]
+        pools += [one_process(self.worker_modules) for _ in range(min(self.jobs, len(waiting)) - len(pools))]
         running: dict[Future[_R | str], tuple[int, int]] = {}
         last_keys = [""] * len(pools)
 
@@ -282,10 +286,13 @@ class _Context(ForkServerContext):
     Process = _Worker
 
 
-def one_process() -> ProcessPoolExecutor:
-    """A pool with one process, which ends when this process ends."""
+def one_process(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
+    """A pool with one process, which ends when this process ends.
+
+    The first call starts the fork server, which imports ``worker_modules`` once for all workers.
+    """
     context = _Context()
-    context.set_forkserver_preload(["feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring"])
+    context.set_forkserver_preload([*_WORKER_MODULES, *worker_modules])
     with inherited():
         forkserver.ensure_running()
     _, sender = _open_report_pipe()

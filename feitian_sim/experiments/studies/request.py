@@ -54,6 +54,8 @@ class StudyKind(BaseModel, ABC):
     shares_tasks: ClassVar[bool] = False
     #: Whether it simulates incidents of its own in the batched model, whatever the scenario states.
     injects_incidents: ClassVar[bool] = False
+    #: The modules that its tasks import beyond those of a run. Local workers share one import of them.
+    worker_modules: ClassVar[tuple[str, ...]] = ()
 
     @classmethod
     def is_summary_file(cls, name: str) -> bool:

@@ -80,6 +80,8 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
         )
     execution.on_start(study)
     execution = replace(execution, engine=_fit_engine(request.params, study, execution))
+    if isinstance(execution.engine, LocalEngine):
+        execution.engine.worker_modules = request.params.worker_modules
 
     def is_reusable(earlier: Path) -> bool:
         if execution.fresh:

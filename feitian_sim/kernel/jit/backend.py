@@ -317,3 +317,6 @@ def _unbox_tuple(reference: Any, named_tuple: Any, unboxer: Any) -> Any:
 extending.register_model(Reference)(extending.models.OpaqueModel)
 extending.lower_getattr_generic(Reference)(_load_field)
 extending.unbox(Reference)(_unbox_tuple)
+
+# Imports the rest of numba, so that workers inherit it from a fork server that has imported this module.
+cpu_target.target_context.refresh()

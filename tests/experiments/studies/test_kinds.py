@@ -9,6 +9,7 @@ import signal
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from importlib.util import find_spec
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, NamedTuple
@@ -383,3 +384,10 @@ def test_no_decision_depends_on_a_message_or_a_label(
     # The user names a baseline by its label.
     options = ["--baseline", _scramble("2")] if kind in ("compare", "assess") else []
     assert read_decisions(site.invoke(site.arguments("scrambled"), "-j", "1", *options)) == expected
+
+
+def test_the_modules_for_workers_exist() -> None:
+    """The fork server would silently skip a module that has been renamed."""
+    modules = [module for name in KINDS for module in import_kind(name).worker_modules]
+    assert modules
+    assert all(map(find_spec, modules))

@@ -1,0 +1,11 @@
+"""Imports in the fork server what the tasks of an assessment import on first use, so that local workers inherit it."""
+
+from feitian_sim.kernel.simulation import no_collection
+
+# The garbage collector would take a third of the time.
+with no_collection():
+    import feitian_sim.experiments.assessment.clients
+    import feitian_sim.experiments.assessment.risks
+    import feitian_sim.experiments.assessment.switch
+    import feitian_sim.experiments.assessment.tasks
+    import feitian_sim.kernel.jit.backend  # noqa: F401
