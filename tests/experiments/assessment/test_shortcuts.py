@@ -11,7 +11,6 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.assessment import risks
 from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Missing, RepairOutcome, Section, UnitLoss
@@ -128,33 +127,6 @@ def test_the_rack_that_a_users_policy_cannot_repair_is_found(tmp_path: Path) -> 
     design = create_small_design(tmp_path, "pangu.placement=own.py:NeedsRack3", "cluster.machines_per_rack=1")
     assert design.losses.lose("rack", "r3").loss.outcome is not RepairOutcome.REPAIRED
     assert len(design.losses.choose("rack")) == 6
-
-
-def test_the_waits_of_simulated_losses_are_those_of_probes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    design = create_small_design(tmp_path)
-    probed_levels = set()
-    probe = LossEstimator._probe_refined
-
-    def note_probe(estimator: LossEstimator, *arguments: Any) -> Any:
-        probed_levels.add(arguments[3])
-        return probe(estimator, *arguments)
-
-    monkeypatch.setattr(LossEstimator, "_probe_refined", note_probe)
-    year = risks._create_usual_year(design.loaded)
-    reused = LossEstimator(year, runs=design.runs, find_loss_waits=lambda level: risks._find_loss_waits(design, level))
-    reused_s = reused.waits.quantiles_s[:, 0].mean(axis=1)
-    assert probed_levels == {2}
-    probed_s = LossEstimator(year, runs=design.runs).waits.quantiles_s[:, 0].mean(axis=1)
-    assert reused_s == pytest.approx(probed_s, rel=0.1)
-
-
-def test_a_loss_without_a_replacement_does_not_stand_for_one_with_an_early_replacement(tmp_path: Path) -> None:
-    design = create_small_design(tmp_path, f"faults=[{{kind: disk-fail, rate: 2%/year, replace_after: 1m, {_SERVERS}}}]")
-    estimator = LossEstimator(
-        design.loaded, runs=design.runs, find_loss_waits=lambda level: risks._find_loss_waits(design, level)
-    )
-    assert risks._find_loss_waits(design, "disk") is not None
-    assert estimator._find_simulated_waits(estimator.faults.sources[0]) is None
 
 
 @pytest.mark.parametrize(

@@ -223,3 +223,25 @@ def test_a_lower_bound_refutes_only_what_lies_below_it_and_is_not_the_answer():
     assert best(above) is above["biasing"]
     assert not above["counting"].refused
     assert best(below) is None
+
+
+@pytest.mark.slow
+def test_incidents_late_in_a_repair_are_sampled_as_precisely_as_stated() -> None:
+    """Many groups share each three disks, so data is lost whenever two more disks fail before a repair has ended.
+
+    Few groups are lost late in the repair, so a sample of lost groups seldom shows those incidents.
+    """
+    disk_count = 5
+    repair_s = 10 * HOUR
+    per_year = 0.02
+    rows = np.repeat(list(combinations(range(disk_count), 3)), 1000, axis=0)
+    table = PieceTable(redundancy_from("replicas-3"), rows, np.full(len(rows), 1000), disk_count)
+    sources = [each_disk(disk_count, per_year)]
+    waits = Waits(np.tile(repair_s * middles(EVEN), (1, 2, 1)), np.zeros(1))
+    config = DurabilityConfig(precision=0.1)
+    expected = math.perm(disk_count, 3) * (per_year / YEAR) ** 3 * repair_s**2 / 2 * HORIZON_S
+    estimates = [biased_losses(table, sources, waits, HORIZON_S, config, stream(str(run))).incidents for run in range(12)]
+    errors = np.array([estimate.value / expected - 1 for estimate in estimates])
+    scatter = math.sqrt((errors * errors).mean())
+    assert scatter < config.precision
+    assert scatter < 1.5 * np.mean([estimate.error_ratio for estimate in estimates])
