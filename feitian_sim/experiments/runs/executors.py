@@ -292,7 +292,7 @@ def one_process(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
     The first call starts the fork server, which imports ``worker_modules`` once for all workers.
     """
     context = _Context()
-    context.set_forkserver_preload([*_WORKER_MODULES, *worker_modules])
+    context.set_forkserver_preload([*worker_modules, *_WORKER_MODULES])
     with inherited():
         forkserver.ensure_running()
     _, sender = _open_report_pipe()
