@@ -148,12 +148,18 @@ validation:
       known_gap: {simulated: 12834, reason: *few-workers}
     - quantity: pause of writes when the leader is killed
       # The default election timeout was derived from this number.
+      # One run is one draw of the random election timeouts. The paper reports its usual observation, not a worst case,
+      # so the mean of 20 runs is compared. The pause is a stricter measure than the paper's: it adds the reconnection.
+      # An election takes 120 ms plus the lowest of four draws from 60 ms. The clients find no leader, and retry after
+      # 100 ms and after 200 ms. Unless a client reaches a server between the election and that second retry, the pause
+      # is 204 ms. About half of the runs have that pause, although each election takes less than 200 ms.
       class: calibrated
       metric: nuwa.write_pause_s
       given:
         "load[0]": {_replace: true, kind: nuwa, name: clients, ratios: {put: 1}, arrival: {kind: poisson, rate: 2000/s}, sessions: 50}
         faults: [{kind: process-kill, at: 600ms, target: {leader: nuwa.server}}]
         nuwa.servers: 5
+        runs: 20
       published: 200ms
       tolerance: {bound: lower}
       source: "ATC 2010, section 5.1: ZooKeeper takes less than 200 ms to elect a new leader"

@@ -36,7 +36,7 @@ from tests.tools import (
 from tests.tools.digests import SCENARIOS, path_of
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
-VALIDATION_TABLE = validations.TABLE
+VALIDATION_TABLE = REFERENCE / "validation.csv"
 #: The results that the README and the documentation show, and the figure of each.
 SHOWCASE = {
     "tour": "recovery",
@@ -151,7 +151,7 @@ def main(arguments: list[str] | None = None) -> int:
         for name, problems in zip(names, pool.map(_refresh_result, names), strict=True):
             print(f"{'FAILED' if problems else 'refreshed':<10} {name}", *problems, sep="\n           ", flush=True)
             has_failed |= bool(problems)
-        regular = [f"validation/{name}" for name in validations.list_due()] if "validation" in parts else []
+        regular = [f"validation/{name}" for name in validations.REGULAR] if "validation" in parts else []
         if paths := [path for part, path in singles.items() if part in (*parts, *regular)]:
             tables = pool.map(partial(_validation_rows, options.quick), paths)
             rows = [row for table in tables for row in table]

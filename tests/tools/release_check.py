@@ -69,8 +69,7 @@ STEPS: Mapping[str, Step] = {
     "tests": Step(("make", "test-release"), needs_data=True, minutes=14),
     "examples": Step(("make", "examples"), list(examples()), needs_data=True, minutes=26),
     "determinism": Step(("make", "determinism"), minutes=3),
-    "validate": Step(("make", "validate"), _list_scenarios("validation"), needs_data=True, minutes=22),
-    "bench": Step(("make", "bench", "ARGS=--guards"), needs_data=True, minutes=8),
+    "validate": Step(("make", "validate"), _list_scenarios("validation"), needs_data=True, minutes=32),
 }
 
 

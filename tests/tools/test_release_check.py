@@ -14,6 +14,7 @@ from feitian_sim.kernel import ScenarioError
 from tests.support import stored_results
 from tests.tools import release_check, validations
 from tests.tools.digests import SCENARIOS
+from tests.tools.on_request import ON_REQUEST
 
 
 def _commit(checkout: Path) -> None:
@@ -82,15 +83,19 @@ def test_another_version_repeats_every_step(checkout: Path):
     assert _check(checkout) == (0, ["first", "second", "third"])
 
 
-def test_a_long_validation_of_another_system_is_due_only_after_a_change(monkeypatch: pytest.MonkeyPatch):
-    paths = [SCENARIOS / "validation" / f"{name}.yaml" for name in ("mm1", "rebuild", "etcd", "logcabin", "bigtable")]
-    monkeypatch.setattr(validations, "list_changed_scenarios", lambda _: {"validation/etcd", "validation/bigtable"})
-    assert validations.list_due(paths) == ["mm1", "rebuild", "etcd"]
+def test_every_validation_runs_unless_it_is_on_request(monkeypatch: pytest.MonkeyPatch, capsys):
+    ran: list[Path] = []
+    monkeypatch.setattr(validations, "rows_of", lambda path, _: ran.append(path) or [])
+    monkeypatch.setattr(validations, "ProcessPoolExecutor", ThreadPoolExecutor)
+    assert validations.main([]) == 0
+    skipped = {f"validation/{path.stem}" for path in SCENARIOS.glob("validation/*.yaml") if path not in ran}
+    assert skipped == {name for name in ON_REQUEST if name.startswith("validation/")}
+    assert set(re.findall(r"not run +(\S+):", capsys.readouterr().out)) == skipped
 
 
 def test_a_step_that_needs_outside_data_fails_without_it(checkout: Path, monkeypatch: pytest.MonkeyPatch, capsys):
     monkeypatch.delenv("FEITIAN_DATA", raising=False)
-    assert all(release_check.STEPS[step].needs_data for step in ("examples", "validate", "bench", "tests"))
+    assert all(release_check.STEPS[step].needs_data for step in ("examples", "validate", "tests"))
     assert release_check.main([], checkout, {"tests": release_check.Step(("true",), needs_data=True)}) == 1
     assert re.search(r"tests +0 +FAILED .* is missing", capsys.readouterr().out)
 

@@ -2,28 +2,28 @@
 
 ``python -m tests.tools.validations [NAME...]``. Results that are as expected are kept in ``results/validations/``,
 where a repeated command and ``make reference`` find them. ``feitian validate NAME`` prints one validation in full.
-Without names, those of :func:`list_due` run.
+Without names, every validation runs that is not listed in ``on_request.py``.
 """
 
 from __future__ import annotations
 
 import argparse
-import csv
 import sys
 from concurrent.futures import ProcessPoolExecutor, as_completed
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 from time import process_time
 
 from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, VERDICTS, Validated, validate
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario import Scenario, load
+from feitian_sim.scenario import load
 from tests.support.stored_results import stored
-from tests.tools.digests import SCENARIOS, list_changed_scenarios
+from tests.tools.digests import SCENARIOS
 from tests.tools.on_request import ON_REQUEST, format_cost, format_skipped
 
 PATHS = sorted(SCENARIOS.glob("validation/*.yaml"))
-TABLE = SCENARIOS.parent / "results" / "reference" / "validation.csv"
+#: The names of the validations that every release runs.
+REGULAR = [path.stem for path in PATHS if f"validation/{path.stem}" not in ON_REQUEST]
 _OUTPUT = SCENARIOS.parent / "results" / "validations"
 
 
@@ -35,32 +35,6 @@ def rows_of(path: Path, output: Path = _OUTPUT) -> list[Validated]:
         partial(validate, path, quick=False, data=(), listener=None),
         lambda rows: not any(row.verdict in (FAILED, LEFT_OUT) for row in rows),
     )
-
-
-def list_due(paths: list[Path] = PATHS, table: Path = TABLE) -> list[str]:
-    """Return the names of the validations that a release runs, without those of ``ON_REQUEST``.
-
-    These are the quick ones, those of storage, and any other whose file or digest is newer than its rows in ``table``.
-    """
-    with table.open(encoding="utf-8", newline="") as file:
-        versions = {row["scenario"]: row["version"] for row in csv.DictReader(file)}
-    list_changed = cache(list_changed_scenarios)
-    names = []
-    for path in paths:
-        scenario_id = f"validation/{path.stem}"
-        if scenario_id in ON_REQUEST:
-            continue
-        commit = versions.get(path.stem, "").partition("+")[2].removesuffix("-dirty")
-        changed = list_changed(commit) if commit else None
-        if changed is None or scenario_id in changed or _is_in_every_release(load(path).scenario):
-            names.append(path.stem)
-    return names
-
-
-def _is_in_every_release(scenario: Scenario) -> bool:
-    assert scenario.validation is not None
-    is_of_storage = scenario.pangu is not None and scenario.fuxi is None
-    return scenario.validation.quick or is_of_storage
 
 
 def _timed_rows(path: Path, output: Path) -> tuple[list[Validated], float]:
@@ -84,12 +58,10 @@ def main(arguments: list[str] | None = None) -> int:
     if unknown := [name for name in options.names if name not in known]:
         parser.error(f"unknown validation {unknown[0]!r}: choose from {', '.join(known)}")
     if not options.names:
-        options.names = list_due()
+        options.names = REGULAR
         for name in known:
-            if f"validation/{name}" in ON_REQUEST:
+            if name not in REGULAR:
                 print(format_skipped(f"validation/{name}"))
-            elif name not in options.names:
-                print(f"not run  validation/{name}: its file and its digest are those of its published result")
     all_rows: list[Validated] = []
     is_any_rejected = False
     with ProcessPoolExecutor(options.jobs) as pool:

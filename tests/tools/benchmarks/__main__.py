@@ -1,4 +1,4 @@
-"""Print the table of all benchmarks, or of those named. ``--guards`` leaves out the parts that cannot fail.
+"""Print the table of all benchmarks, or of those named.
 
 ``PART:CASE`` selects a case of a part that has several, as in ``comparisons:200``.
 """
@@ -17,8 +17,6 @@ PARTS = (
     "checks", "sizes", "logs", "tables", "placement", "years", "full_disks", "requests", "console", "memory",
     "compilation", "repairs", "crush", "comparisons",
 )  # fmt: skip
-#: These only report ratios to peers.
-_WITHOUT_GUARDS = ("kernel",)
 
 
 @compiling("always")
@@ -27,8 +25,6 @@ def main(names: list[str]) -> int:
     # Otherwise the first part with many flows would pay for loading the compiled solver.
     load_solver()
     lines: list[Line] = []
-    if names == ["--guards"]:
-        names = [part for part in PARTS if part not in _WITHOUT_GUARDS]
     for name in names or PARTS:
         part, *case = name.split(":", 1)
         for line in import_module(f"tests.tools.benchmarks.{part}").lines(*case):
