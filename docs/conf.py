@@ -51,7 +51,16 @@ Overview </docs/index>
 /docs/validation
 /docs/reference/index
 /results/reference/README
+/docs/development/index
 /*
+```
+""",
+    "CHANGELOG": """
+```{toctree}
+:hidden:
+
+/docs/releases/upgrade-to-0.6
+/docs/releases/archive
 ```
 """,
     "docs/reference/keys": """
