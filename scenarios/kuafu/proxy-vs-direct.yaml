@@ -25,6 +25,8 @@ load:
     think: {kind: exponential, mean: 500ms}
     counted_above: 50
 
+show: [kuafu.machine_connections_max_count, kuafu.connections_max_count]
+
 sweep:
   cluster.racks: [1, 3, 10, 30, 100]
   kuafu.proxies: [true, false]
