@@ -1,0 +1,543 @@
+name: odps-sizes
+question: How much longer do reports take when two projects run them at once, and one of them has a guaranteed
+  share?
+description: 'Tables of which only statistics are known: 40 GB of orders, and their customers. The queries run in
+  the same stages as with rows, by the estimated sizes. Two projects share the cluster; the reports have 70 % of
+  it whenever they need it.'
+seed: 3
+runs: 1
+duration: 20m
+warmup: 0s
+warmup_rule: given
+sample_every: 5s
+cluster:
+  racks: 5
+  machines_per_rack: 4
+  machine:
+    cores: 16
+    memory: 64GiB
+    disks: 6
+    disk: hdd-2tb
+    nic: 10Gbit/s
+    power:
+      watts: ibm-x3550-m3
+      off_watts: 0.0
+  network:
+    latency:
+      nic: 5us
+      rack: 10us
+      local: 2us
+      jitter: 2us
+    rate_delay: 0s
+    stall_timeout: 6s
+    switch_watts:
+    - 184.0
+    - 195.0
+    kind: tree
+    oversubscription: 4.0
+  sharing:
+    classes: true
+    online: 8.0
+    normal: 4.0
+    background: 1.0
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
+  power:
+    racks_per_domain: 1
+  costs:
+    machine_usd: 6000.0
+    raw_tb_usd: 18.0
+    life_years: 5.0
+    kwh_usd: 0.08
+    power_usage_effectiveness: 1.5
+  clients:
+    machines: 2
+kuafu:
+  proxies: true
+  cpu_per_message: 20us
+  send_cpu: 5us
+  socket: 5us
+  window: 4MiB
+  inbox: 16MiB
+  quantum: 4KiB
+  bulk_above: 256KiB
+  max_message_size: 64MiB
+  idle: 5m
+  guard_inline: 5us
+  retransmit: 200ms
+  retry:
+    attempts: 4
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
+  keepalive: 6s
+zhongkui:
+  servers: 3
+  session: 6s
+  lifetime: 7d
+  renew_before: 1d
+  overlap: 14d
+  skew: 5s
+  verify_cpu: 120us
+  sign_cpu: 38us
+  check_cpu: 1us
+pangu:
+  model: explicit
+  request_budget: 5000000
+  masters: 3
+  log:
+    heartbeat: 30ms
+    election_timeout: 120ms
+    election_spread: 60ms
+    election_delay: 0s
+    self_elect: false
+    pre_vote: true
+    leader_needs_disk: false
+    lease: 120ms
+    clock_error: 5ms
+    retry: 300ms
+    batch_commands: 256
+    batch_bytes: 1MiB
+    window: 4
+    announce_after: 1s
+    catch_up_bytes: 4MiB
+    snapshot_every: 10000
+    quorums: majority
+    detects_exit: false
+    elide: true
+    nvram: true
+    propose_cpu: 10us
+    send_cpu: 1us
+    accept_cpu: 5us
+    replay_cpu: 10us
+    load_cpu: 2us
+  election:
+    session: 4s
+    retry: 1s
+    resign_after: 5s
+  replicas: 3
+  coding:
+    on_write: false
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
+    core_rate: 64Gbit/s
+    repair_plan: direct
+  allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
+  commit_seeks: 0
+  chunk_size: 64MiB
+  placement: pangu
+  lease: 1m
+  writer_lease: 2m
+  reclaim_after: 0s
+  heartbeat:
+    every: 3s
+    timeout: 15m
+    detector: fixed-timeout
+    scan: 1s
+    detects_exit: false
+    avoids_stale: true
+    elide: true
+  report_every: 1h
+  repair:
+    order: priority
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
+    dispatch_spread: 0.5
+    periodic_dispatch: false
+    delay: 0s
+    delays_last_copy: false
+    rack_needs_operator: false
+    source: least-busy
+    target: policy
+    weight: 1.0
+    retry_after: 30s
+  rebalance: none
+  rebalance_defaults: {}
+  drain:
+    retry_after: 30s
+    linger: 1m
+  log_file:
+    acknowledged_by: all
+    slow_after: 300ms
+  block_file:
+    slow_after: 1s
+    unflushed: 16MiB
+    write_through: false
+    write_cpu: 0s
+  request:
+    read_cost: 0s
+    write_cost: 0s
+  share_layout: false
+  client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
+    call_deadline: 10s
+    data_deadline: 1m
+    avoid: 1m
+    location_cache_ttl: 1m
+    replica_selection: nearest
+    via_primary: false
+    tie: false
+  snapshot_bytes_per_chunk: 64B
+fuxi:
+  model: explicit
+  masters: 2
+  session: 6s
+  rebuild: 10s
+  decision: 880us
+  offer: 880us
+  message: 20us
+  concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
+  grace: 15s
+  call: 5s
+  retry: 1s
+  watch: 5m
+  watch_margin: 1s
+  drain: 10m
+  resources:
+    reserved_cores: 0.0
+    reserved_memory: 7600MB
+    storage: 1TB
+    virtual: {}
+  application_master:
+    cores: 0.5
+    memory: 2GB
+    priority: 1000000
+    attempts: 8
+    start: 1200ms
+  packages: {}
+  spread:
+    peers: true
+    piece: 16MiB
+    parallel_downloads: 8
+    downloads: 2
+    uploads: 2
+    seeds: 3
+    tracker_ttl: 10m
+  unpack:
+    ratio: 3.15
+    rate: 1600Mbit/s
+  tubo:
+    process_start: 500ms
+    thread_start: 1ms
+    kill: 100ms
+    watch_every: 3s
+    memory_slack: 1.0
+    allocation_timeout: 30s
+    launch_timeout: 10s
+  schedule:
+    groups:
+    - name: reports
+      minimum: 0.7
+      maximum: 1.0
+      users: []
+    - name: explorers
+      minimum: 0.1
+      maximum: 1.0
+      users: []
+    fairness: fifo
+    backfill: easy
+    backfill_every: 0s
+    reserve_after: 5s
+    master_share: 0.1
+    machine_choice: spread
+    machine_wait: 0s
+    rack_wait: 0s
+    preemption: latest
+    preempts: true
+    reclaims: true
+    reclaim_every: 5s
+    adjust_every: 1m
+  jobs:
+    snapshot_every: 5s
+    attempts: 4
+    backoff: 0s
+    decision_cost: 25us
+    batch: 30s
+    locality: true
+    track_instances: false
+    worker_idle: 0s
+    stream_after: 0.05
+    stream_timeout: 30s
+    adopt_timeout: 10s
+    backup:
+      enabled: true
+      finished: 0.9
+      factor: 2.0
+      check_every: 5s
+    blacklist:
+      task_after: 3
+      job_after: 1
+      max_share: 0.1
+      enabled: true
+    shuffle:
+      fetches: 5
+      attempts: 10
+      page_cache: true
+      read_ahead: 128KiB
+      bundle_above: 20000
+      window: 1s
+      retry: 2s
+  services:
+    lease: 15s
+    renew_every: 3s
+    drift: 0.01
+    margin: 100ms
+    session: 6s
+    startup_timeout: 10s
+    adopt_timeout: 10s
+    attempts: 4
+    check_every: 5s
+    settle: 15s
+    client:
+      attempt_timeout: 2s
+      backoff: 40ms
+      backoff_multiplier: 2.0
+      backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
+  heartbeat:
+    every: 3s
+    timeout: 30s
+    scan: 1s
+    elide: true
+  disable:
+    blacklist_votes: 3
+    window: 30m
+    health: 40
+    share: 0.1
+    reenable_after: 1h
+odps:
+  servers: 3
+  session: 6s
+  projects:
+    reports:
+      group: reports
+      queries: 100
+      storage: null
+    explorers:
+      group: explorers
+      queries: 4
+      storage: null
+  tables:
+  - name: orders
+    project: reports
+    columns: customer BIGINT, product BIGINT, quantity INT, price DOUBLE, ordered DATE, note STRING
+    partitioned_by: []
+    rows: 500000000
+    statistics:
+      customer:
+        distinct: 5000000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      product:
+        distinct: 20000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      ordered:
+        distinct: 365.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      note:
+        distinct: null
+        width: 48.0
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+    files: 40
+    lifecycle: 0
+  - name: customers
+    project: reports
+    columns: customer BIGINT, region STRING, name STRING
+    partitioned_by: []
+    rows: 5000000
+    statistics:
+      customer:
+        distinct: 5000000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      region:
+        distinct: 20.0
+        width: 8.0
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+    files: 1
+    lifecycle: 0
+  - name: orders
+    project: explorers
+    columns: customer BIGINT, product BIGINT, quantity INT, price DOUBLE, ordered DATE, note STRING
+    partitioned_by: []
+    rows: 500000000
+    statistics:
+      customer:
+        distinct: 5000000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      product:
+        distinct: 20000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      ordered:
+        distinct: 365.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      note:
+        distinct: null
+        width: 48.0
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+    files: 40
+    lifecycle: 0
+  - name: customers
+    project: explorers
+    columns: customer BIGINT, region STRING, name STRING
+    partitioned_by: []
+    rows: 5000000
+    statistics:
+      customer:
+        distinct: 5000000.0
+        width: null
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+      region:
+        distinct: 20.0
+        width: 8.0
+        nulls: 0.0
+        most_common: []
+        low: null
+        high: null
+        values: []
+    files: 1
+    lifecycle: 0
+  split: 256MiB
+  exchange_split: 256MiB
+  max_instances: 1111
+  broadcast_threshold: 10MB
+  worker:
+    cpu: 1.0
+    memory: 2GiB
+    storage: 0B
+    virtual: {}
+  compile: 100ms
+  costs:
+    start: 470ms
+    scan: 30.0
+    exchange: 10.0
+    expression: 2.0
+    pattern: 1400.0
+    hash_insert: 210.0
+    hash_probe: 75.0
+    pair: 5.0
+    compare: 40.0
+    window: 1800.0
+    shuffle: 350.0
+    hash_entry: 48B
+  client:
+    backoff: 250ms
+    backoff_multiplier: 1.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    request_deadline: 1m
+components: {}
+load:
+- name: reports
+  start: 0s
+  stages: []
+  crowds: []
+  clients: 1
+  ramp: 0s
+  kind: odps-queries
+  project: reports
+  queries:
+    by-region: SELECT c.region, sum(o.quantity * o.price) AS amount FROM orders o JOIN customers c ON 
+      o.customer = c.customer GROUP BY c.region ORDER BY amount DESC
+    best-customers: SELECT customer, sum(price) AS amount FROM orders WHERE ordered >= '2024-01-01' GROUP BY 
+      customer ORDER BY amount DESC LIMIT 100
+  only: []
+  order: round-robin
+  keep: 1000
+- name: explorers
+  start: 10m
+  stages: []
+  crowds: []
+  clients: 6
+  ramp: 0s
+  kind: odps-queries
+  project: explorers
+  queries:
+    by-region: SELECT c.region, sum(o.quantity * o.price) AS amount FROM orders o JOIN customers c ON 
+      o.customer = c.customer GROUP BY c.region ORDER BY amount DESC
+    best-customers: SELECT customer, sum(price) AS amount FROM orders WHERE ordered >= '2024-01-01' GROUP BY 
+      customer ORDER BY amount DESC LIMIT 100
+  only: []
+  order: round-robin
+  keep: 1000
+faults: []
+operations: []
+expect:
+- odps.statements_failed_count == 0
+show: []
+expected_failures: []
+expected_warnings: []
+sweep: {}
+variants: {}
+conditions: {}
+variant_names: {}
+baseline: false
+calibrated: []

@@ -1,0 +1,446 @@
+name: oss-rack-loss
+question: What do clients of the object store feel when a rack with a server of each service loses power for a
+  minute?
+description: "The rack has the leaders of Pangu, Fuxi and Nuwa, a server of OSS, and the worker of OTS that serves
+  the index. First the leaders are replaced, then Fuxi waits for the worker's lease, and another worker serves the
+  index from its log. Meanwhile requests wait, and are retried at other servers: none fails, and nothing that was
+  acknowledged is lost."
+seed: 12
+runs: 1
+duration: 2m
+warmup: 20s
+warmup_rule: given
+sample_every: 1s
+cluster:
+  racks: 5
+  machines_per_rack: 3
+  machine:
+    cores: 16
+    memory: 64GiB
+    disks: 4
+    disk: ssd-1tb
+    nic: 10Gbit/s
+    power:
+      watts: ibm-x3550-m3
+      off_watts: 0.0
+  network:
+    latency:
+      nic: 5us
+      rack: 10us
+      local: 2us
+      jitter: 2us
+    rate_delay: 0s
+    stall_timeout: 6s
+    switch_watts:
+    - 184.0
+    - 195.0
+    kind: tree
+    oversubscription: 1.0
+  sharing:
+    classes: true
+    online: 8.0
+    normal: 4.0
+    background: 1.0
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
+  power:
+    racks_per_domain: 1
+  costs:
+    machine_usd: 6000.0
+    raw_tb_usd: 18.0
+    life_years: 5.0
+    kwh_usd: 0.08
+    power_usage_effectiveness: 1.5
+  clients:
+    machines: 4
+kuafu:
+  proxies: true
+  cpu_per_message: 20us
+  send_cpu: 5us
+  socket: 5us
+  window: 4MiB
+  inbox: 16MiB
+  quantum: 4KiB
+  bulk_above: 256KiB
+  max_message_size: 64MiB
+  idle: 5m
+  guard_inline: 5us
+  retransmit: 200ms
+  retry:
+    attempts: 4
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
+  keepalive: 6s
+zhongkui:
+  servers: 3
+  session: 6s
+  lifetime: 7d
+  renew_before: 1d
+  overlap: 14d
+  skew: 5s
+  verify_cpu: 120us
+  sign_cpu: 38us
+  check_cpu: 1us
+pangu:
+  model: explicit
+  request_budget: 5000000
+  masters: 3
+  log:
+    heartbeat: 30ms
+    election_timeout: 120ms
+    election_spread: 60ms
+    election_delay: 0s
+    self_elect: false
+    pre_vote: true
+    leader_needs_disk: false
+    lease: 120ms
+    clock_error: 5ms
+    retry: 300ms
+    batch_commands: 256
+    batch_bytes: 1MiB
+    window: 4
+    announce_after: 1s
+    catch_up_bytes: 4MiB
+    snapshot_every: 10000
+    quorums: majority
+    detects_exit: false
+    elide: true
+    nvram: true
+    propose_cpu: 10us
+    send_cpu: 1us
+    accept_cpu: 5us
+    replay_cpu: 10us
+    load_cpu: 2us
+  election:
+    session: 4s
+    retry: 1s
+    resign_after: 5s
+  replicas: 3
+  coding:
+    on_write: false
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
+    core_rate: 64Gbit/s
+    repair_plan: direct
+  allocation_unit: 1B
+  full_at:
+    copies: 1.0
+    writes: 1.0
+    stops_all_writes: false
+  commit_seeks: 0
+  chunk_size: 64MiB
+  placement: pangu
+  lease: 1m
+  writer_lease: 2m
+  reclaim_after: 0s
+  heartbeat:
+    every: 3s
+    timeout: 15m
+    detector: fixed-timeout
+    scan: 1s
+    detects_exit: false
+    avoids_stale: true
+    elide: true
+  report_every: 1h
+  repair:
+    order: priority
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
+    dispatch_spread: 0.5
+    periodic_dispatch: false
+    delay: 0s
+    delays_last_copy: false
+    rack_needs_operator: false
+    source: least-busy
+    target: policy
+    weight: 1.0
+    retry_after: 30s
+  rebalance: none
+  rebalance_defaults: {}
+  drain:
+    retry_after: 30s
+    linger: 1m
+  log_file:
+    acknowledged_by: all
+    slow_after: 300ms
+  block_file:
+    slow_after: 1s
+    unflushed: 16MiB
+    write_through: false
+    write_cpu: 0s
+  request:
+    read_cost: 0s
+    write_cost: 0s
+  share_layout: false
+  client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
+    call_deadline: 10s
+    data_deadline: 1m
+    avoid: 1m
+    location_cache_ttl: 1m
+    replica_selection: nearest
+    via_primary: false
+    tie: false
+  snapshot_bytes_per_chunk: 64B
+fuxi:
+  model: explicit
+  masters: 2
+  session: 6s
+  rebuild: 10s
+  decision: 880us
+  offer: 880us
+  message: 20us
+  concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
+  grace: 15s
+  call: 5s
+  retry: 1s
+  watch: 5m
+  watch_margin: 1s
+  drain: 10m
+  resources:
+    reserved_cores: 0.0
+    reserved_memory: 7600MB
+    storage: 1TB
+    virtual: {}
+  application_master:
+    cores: 0.5
+    memory: 2GB
+    priority: 1000000
+    attempts: 8
+    start: 1200ms
+  packages: {}
+  spread:
+    peers: true
+    piece: 16MiB
+    parallel_downloads: 8
+    downloads: 2
+    uploads: 2
+    seeds: 3
+    tracker_ttl: 10m
+  unpack:
+    ratio: 3.15
+    rate: 1600Mbit/s
+  tubo:
+    process_start: 500ms
+    thread_start: 1ms
+    kill: 100ms
+    watch_every: 3s
+    memory_slack: 1.0
+    allocation_timeout: 30s
+    launch_timeout: 10s
+  schedule:
+    groups: []
+    fairness: fifo
+    backfill: easy
+    backfill_every: 0s
+    reserve_after: 5s
+    master_share: 0.1
+    machine_choice: spread
+    machine_wait: 0s
+    rack_wait: 0s
+    preemption: latest
+    preempts: true
+    reclaims: true
+    reclaim_every: 5s
+    adjust_every: 1m
+  jobs:
+    snapshot_every: 5s
+    attempts: 4
+    backoff: 0s
+    decision_cost: 25us
+    batch: 30s
+    locality: true
+    track_instances: false
+    worker_idle: 0s
+    stream_after: 0.05
+    stream_timeout: 30s
+    adopt_timeout: 10s
+    backup:
+      enabled: true
+      finished: 0.9
+      factor: 2.0
+      check_every: 5s
+    blacklist:
+      task_after: 3
+      job_after: 1
+      max_share: 0.1
+      enabled: true
+    shuffle:
+      fetches: 5
+      attempts: 10
+      page_cache: true
+      read_ahead: 128KiB
+      bundle_above: 20000
+      window: 1s
+      retry: 2s
+  services:
+    lease: 15s
+    renew_every: 3s
+    drift: 0.01
+    margin: 100ms
+    session: 6s
+    startup_timeout: 10s
+    adopt_timeout: 10s
+    attempts: 4
+    check_every: 5s
+    settle: 15s
+    client:
+      attempt_timeout: 2s
+      backoff: 40ms
+      backoff_multiplier: 2.0
+      backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
+  heartbeat:
+    every: 3s
+    timeout: 30s
+    scan: 1s
+    elide: true
+  disable:
+    blacklist_votes: 3
+    window: 30m
+    health: 40
+    share: 0.1
+    reenable_after: 1h
+ots:
+  instance: ots
+  workers: 5
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
+  resources:
+    cpu: 2.0
+    memory: 4GiB
+    storage: 0B
+    virtual: {}
+  tables: []
+  max_partitions: 1000
+  split_bytes: 10GiB
+  hot:
+    kind: split-or-move
+    split_above: 4000.0/s
+    move_above: 6000.0/s
+    imbalance: 2.0
+    merge_below: 0.0/s
+  storage:
+    memtable: 64MiB
+    block: 64KiB
+    file: 64MiB
+    bloom_bits: 10
+    cache: 64MiB
+    cold_start: false
+    compaction: levelled
+    merge_rate: 1600Mbit/s
+    stall_files: 20
+    stall_memtables: 2
+    dedup_window: 2m
+  cost:
+    read: 185us
+    write: 226us
+    scan: 130us
+    block: 0s
+  client:
+    deadline: 30s
+    attempt_timeout: 2s
+    backoff: 40ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    catalogue: 30s
+oss:
+  servers: 5
+  session: 6s
+  small: 1MiB
+  shared_file: 8MiB
+  block: 1MiB
+  min_part_size: 100KiB
+  request_cpu: 200us
+  digest_rate: 4800Mbit/s
+  bucket_cache_ttl: 2s
+  space:
+    rewrite_threshold: 0.5
+    count_every: 10s
+    collect_every: 1m
+    collect_after: 15m
+    abort_uploads_after: 7d
+  client:
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 5s
+    jitter: proportional
+    retry_reserve: 10
+    request_deadline: 1m
+    part: 8MiB
+    parallel: 4
+components: {}
+load:
+- name: pages
+  start: 0s
+  stages: []
+  crowds: []
+  clients: 16
+  think:
+    kind: exponential
+    mean: 200ms
+  ramp: 0s
+  kind: objects
+  ratios:
+    get: 70.0
+    put: 30.0
+    head: 0.0
+    list: 0.0
+    delete: 0.0
+    copy: 0.0
+  size:
+    kind: lognormal
+    median: 12kB
+    sigma: 1.6
+  buckets: 1
+  objects: 500
+  popularity:
+    kind: uniform
+  processes: 8
+faults:
+- at: 40s
+  correlated: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: rack-power-loss
+  target:
+    busy: false
+    rack: r0
+  duration: 1m
+  by: rack
+  machine_loss_probability: 0.0
+  replace_after: 7d
+operations: []
+expect:
+- pangu.acknowledged_lost_count == 0
+- oss.operations_failed_count == 0
+- oss.latency_s.max < 45s
+show: []
+expected_failures: []
+expected_warnings: []
+sweep: {}
+variants: {}
+conditions: {}
+variant_names: {}
+baseline: false
+calibrated: []
