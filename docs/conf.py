@@ -17,7 +17,7 @@ from sphinx.application import Sphinx
 
 project = "Feitian simulator"
 release = installed_version("feitian-sim")
-extensions = ["myst_nb"]
+extensions = ["myst_nb", "sphinxcontrib.mermaid"]
 
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "docs/**/*.md", "notebooks/*.ipynb", "results/reference/README.md"]
@@ -29,6 +29,11 @@ nb_execution_mode = "off"
 myst_heading_anchors = 4
 smartquotes = False
 highlight_language = "text"
+
+# Diagrams are plain fences, which GitHub draws too. The build needs no network: the reader's browser loads Mermaid.
+myst_fence_as_directive = ["mermaid"]
+mermaid_height = "auto"
+mermaid_fullscreen = False
 
 html_theme = "furo"
 html_title = project
