@@ -7,7 +7,7 @@ import numpy as np
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.style import CYCLE, LABEL_POINTS, paper_style
+from feitian_sim.report.figures.drawing.style import BLUE, LABEL_POINTS, VERMILLION, paper_style
 from feitian_sim.report.figures.drawing.units import Scale
 
 _ATTEMPT = "zhongkui.attempt"
@@ -31,22 +31,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     every_reason = sorted({reason for by_reason in found.values() for reason in by_reason})
     builder = FigureBuilder([0.35 + 0.19 * len(kinds)], width_in)
     with paper_style():
-        panel = builder.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "")
+        panel = builder.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "kind of attack")
         left = np.zeros(len(kinds))
         places = np.arange(len(kinds), dtype=np.float64)
-        for number, reason in enumerate(every_reason):
+        for reason in every_reason:
             counted = np.array([found[kind].get(reason, 0) for kind in kinds], dtype=np.float64)
-            series_style = CYCLE[number % len(CYCLE)]
-            panel.axes.barh(
-                places,
-                counted,
-                left=left,
-                height=0.7,
-                color=series_style.colour,
-                edgecolor="white",
-                linewidth=0.3,
-                hatch="" if number < len(CYCLE) else "////",
-            )
+            # Each bar is labelled with its reason, so colour only sets apart the attempts that succeeded.
+            colour = VERMILLION if reason == _THROUGH else BLUE
+            panel.axes.barh(places, counted, left=left, height=0.7, color=colour, edgecolor="white", linewidth=0.6)
             for place, count, start in zip(places, counted, left, strict=True):
                 if count:
                     panel.axes.text(
