@@ -1,4 +1,4 @@
-"""Generates the outputs, the figure and the evidence of the README: ``make reference ARGS=readme``."""
+"""Generates the outputs, the pictures and the evidence of the README: ``make reference ARGS=readme``."""
 
 from __future__ import annotations
 
@@ -7,47 +7,77 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Sequence
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.experiments.validation.agreement import Agreement
-from tests.support.doc_examples import blocks, commands
+from tests.support.doc_examples import Block, blocks, commands
 from tests.support.paths import REPOSITORY
-from tests.tools.durations import read_cpu_s
+from tests.support.report.browser import chromium, show, tab
 from tests.tools.testbed.pairs import Pair
 
 README = REPOSITORY / "README.md"
-_FIGURE = REPOSITORY / "results" / "reference" / "recovery.svg"
-#: How those paragraphs of a screen start for which the README has no room.
-_OMITTED_PARAGRAPHS = ("Utilisation during the workloads", "Requests were", "Note ", "Report ")
+_PICTURES = REPOSITORY / "results" / "reference"
+_TOUR = REPOSITORY / "scenarios" / "tour.yaml"
+#: The README shows the start of each screen, up to the first paragraph that starts with one of these.
+_FIRST_OMITTED = ("Phases of", "Assumptions")
+_REPORT_SIZE_PX = {"width": 1400, "height": 900}
+_CONSOLE_SIZE_PX = {"width": 1440, "height": 720}
+#: The console is shown during the tour's repair.
+_CONSOLE_VIEW = "t=64"
 
 
 def refresh_outputs() -> None:
-    """Run each command that is followed by its output, and replace that output. Print the CPU time of each."""
+    """Run the README's examples in order, and replace their outputs and pictures. This needs Chromium.
+
+    A block of text shows the output of the commands before it. The output of ``make run`` is that of the tour.
+    """
     text = README.read_text(encoding="utf-8")
-    with TemporaryDirectory() as folder:
+    with TemporaryDirectory() as name:
+        folder = Path(name)
         for block, following in pairwise(blocks(README)):
             if block.file:
-                Path(folder, block.file).write_text(block.text, encoding="utf-8")
+                (folder / block.file).write_text(block.text, encoding="utf-8")
+            elif block.language == "python":
+                _run_python(["-c", block.text], folder)
             elif following.language == "text":
-                (command,) = commands(block)
-                text = text.replace(following.text, _capture_screen(command.arguments, folder))
-        (figure,) = Path(folder).glob("results/rack-loss-????????/figures/recovery.svg")
-        shutil.copy(figure, _FIGURE)
+                screen = _capture_screen(_find_arguments(block), folder)
+                text = text.replace(f"```text\n{following.text}```", f"```text\n{screen}```")
+        shutil.copy(folder / "paper" / "recovery.svg", _PICTURES)
+        (tour,) = folder.glob("results/tour-????????")
+        _take_screenshots(tour)
     README.write_text(text, encoding="utf-8")
 
 
-def _capture_screen(arguments: Sequence[str], folder: str) -> str:
-    start_s = read_cpu_s()
-    command = [sys.executable, "-m", "feitian_sim", *arguments]
-    screen = subprocess.check_output(command, cwd=folder, env=environment() | {"COLUMNS": "100"}, text=True)
-    print(f"README: feitian {arguments[0]} took {read_cpu_s() - start_s:.0f} CPU seconds")
-    paragraphs = [
-        paragraph for paragraph in screen.strip("\n").split("\n\n") if not paragraph.startswith(_OMITTED_PARAGRAPHS)
-    ]
-    return "\n\n".join(paragraphs) + "\n"
+def _find_arguments(block: Block) -> list[str]:
+    if block.text.startswith("make run"):
+        return ["run", str(_TOUR)]
+    (command,) = commands(block)
+    return command.arguments
+
+
+def _run_python(arguments: Sequence[str], folder: Path) -> str:
+    variables = environment() | {"COLUMNS": "100"}
+    return subprocess.check_output([sys.executable, *arguments], cwd=folder, env=variables, text=True)
+
+
+def _capture_screen(arguments: Sequence[str], folder: Path) -> str:
+    paragraphs = _run_python(["-m", "feitian_sim", *arguments], folder).strip("\n").split("\n\n")
+    shown = takewhile(lambda paragraph: not paragraph.startswith(_FIRST_OMITTED), paragraphs)
+    return "\n\n".join(shown) + "\n"
+
+
+def _take_screenshots(results: Path) -> None:
+    with chromium() as browser, tab(browser) as page:
+        page.set_viewport_size(_REPORT_SIZE_PX)
+        page.goto((results / "report.html").as_uri())
+        page.wait_for_selector("canvas")
+        page.screenshot(path=_PICTURES / "tour-report.png")
+        page.set_viewport_size(_CONSOLE_SIZE_PX)
+        show(page, results / "console.html", _CONSOLE_VIEW)
+        page.screenshot(path=_PICTURES / "tour-console.png")
 
 
 def format_evidence(pairs: Sequence[Pair], published: Agreement) -> str:
@@ -57,12 +87,13 @@ def format_evidence(pairs: Sequence[Pair], published: Agreement) -> str:
     close_ratios = sum(pair.holds for pair in compared)
     wrong_orders = sum(pair.has_wrong_order for pair in compared)
     return (
-        f"- **Repair times** of the batched model were within a factor of 1.5 in {close_times} of {2 * len(pairs)} "
-        "experiments.\n"
-        f"- **Comparisons** of two designs were within 25 % of the real ratio in {close_ratios} of {len(pairs)} pairs. "
-        f"The order was wrong in {wrong_orders}.\n"
-        f"- **Published measurements** on real hardware agree less well: of {published.predictions} predictions, "
-        f"{published.within['25 %']} were within 25 %, and {published.within['a factor of 2']} within a factor of 2.\n"
+        f"- **Repair times:** in {close_times} of {2 * len(pairs)} testbed experiments, the batched model was within "
+        "a factor of 1.5 of the measured time.\n"
+        f"- **Comparisons:** for {close_ratios} of {len(pairs)} pairs of designs, the predicted ratio of their repair "
+        f"times was within 25 % of the measured ratio. For {wrong_orders} of the pairs, the simulator named the wrong "
+        "design as the faster one.\n"
+        f"- **Published measurements:** of {published.predictions} predictions, {published.within['25 %']} were within "
+        f"25 % of the measured value, and {published.within['a factor of 2']} were within a factor of 2.\n"
     )
 
 

@@ -26,7 +26,8 @@ from tests.tools.testbed.results import BLIND_PREDICTIONS
 
 
 def test_the_showcase_has_exactly_its_files():
-    expected = {"README.md", "recovery.svg", "testbed.svg", "validation.csv", "validation.svg"} | {
+    pictures = {"recovery.svg", "tour-report.png", "tour-console.png", "testbed.svg", "validation.svg"}
+    expected = {"README.md", "validation.csv", *pictures} | {
         f"{name}/{file}"
         for name, figure in SHOWCASE.items()
         for file in ("VERSION", "summary.csv", "scenario.resolved.yaml", f"figures/{figure}.svg")
