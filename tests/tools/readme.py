@@ -22,7 +22,7 @@ README = REPOSITORY / "README.md"
 _PICTURES = REPOSITORY / "results" / "reference"
 _TOUR = REPOSITORY / "scenarios" / "tour.yaml"
 #: The README shows the start of each screen, up to the first paragraph that starts with one of these.
-_FIRST_OMITTED = ("Phases of", "Assumptions")
+_FIRST_OMITTED = ("Phases of", "Report ")
 _REPORT_SIZE_PX = {"width": 1400, "height": 900}
 _CONSOLE_SIZE_PX = {"width": 1440, "height": 720}
 #: The console is shown during the tour's repair.
