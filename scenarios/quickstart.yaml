@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./feitian.schema.json
 name: quickstart
-question: A rack loses power while clients write and read. How long are chunks at risk, and what do the clients feel?
+question: A rack loses power while clients write and read. How long are chunks degraded, and what do the clients feel?
 seed: 42
 duration: 7m
 
@@ -16,7 +16,7 @@ pangu:
   # A minute instead of the production default of 15, so that detection and repair fit into the run.
   heartbeat: {timeout: 1m}
   # Three replicas of 30 GB fill 0.03 % of the 320 TB of disks, and 0.05 % with what the clients write. Repair time grows
-  # with the data: a full cluster is at risk for far longer than this nearly empty one.
+  # with the data: a full cluster is degraded for far longer than this nearly empty one.
   dataset: {bytes: 30GB, file_size: 256MiB}
 
 # Each client waits for its answer before it goes on, so a request to a dead server costs throughput. Without faults, a

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @click.option("--request", metavar="[LOAD:]ROW", help="A request of a load: why it failed, was slow or was repeated.")
 @click.option("--job", metavar="NAME", help="A job of Fuxi: what held its end up.")
-@click.option("--chunk", metavar="NUMBER", help="A chunk of Pangu: why it was lost, at risk or repaired.")
+@click.option("--chunk", metavar="NUMBER", help="A chunk of Pangu: why it was lost, degraded or repaired.")
 @click.option("--fact", metavar="KIND:ROW", help="Any fact, such as pangu.server_dead:0.")
 @click.option("--run", type=click.IntRange(0), default=0, show_default=True, help="Which run, counted over all variants.")
 @click.option("--all", "unfolded", is_flag=True, help="Print every step.")

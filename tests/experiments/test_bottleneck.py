@@ -196,7 +196,7 @@ def test_durability_names_slow_detection_and_no_wait_of_running_copies(method: s
     )
     document = durability(CASE, overrides=overrides, axes={CLUSTER: ("2", "500")}, runs=1, output=tmp_path).document
     assert [variant["bottleneck"] for variant in document["variants"]] == [None, None]
-    assert "of the time at risk (pangu.heartbeat.timeout)" in str(document["variants"])
+    assert "of the time degraded (pangu.heartbeat.timeout)" in str(document["variants"])
 
 
 @pytest.mark.slow

@@ -13,6 +13,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.build import build_report
 from feitian_sim.report.figures.drawing.builder import Drawing
 from feitian_sim.report.figures.drawing.time_plot import SpanKind
+from feitian_sim.report.figures.drawing.units import share_scale
 
 RESPONSE = "workloads.request_response_s"
 LONG_NAME = "two cores on each machine, as proposed for the next generation"
@@ -165,3 +166,8 @@ def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(
 def test_a_study_without_faults_has_no_recovery(tmp_path: Path):
     with pytest.raises(ScenarioError, match="no fault"):
         sweep(QUEUE | {"variants": CORES}, tmp_path).plot("recovery")
+
+
+@pytest.mark.parametrize(("bytes_per_s", "unit"), [(2e9, "GB/s"), (3e8, "GB/s"), (8e5, "kB/s"), (0.0, "GB/s")])
+def test_panels_share_a_unit_only_if_their_values_are_similar(bytes_per_s: float, unit: str) -> None:
+    assert share_scale("B/s", bytes_per_s, largest_of_all=2e9).unit == unit

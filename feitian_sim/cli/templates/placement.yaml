@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./feitian.schema.json
 name: placement
-question: A rack of a cluster that is 30% full has no power for 12 hours. Under each placement policy, how long are chunks at risk, and how slow are reads?
+question: A rack of a cluster that is 30% full has no power for 12 hours. Under each placement policy, how long are chunks degraded, and how slow are reads?
 description: >-
   Run this with `feitian compare`. With random, about 60 chunks have all replicas in that rack and must wait for it to
   return. With copyset, fewer servers can take part in the repair; in return it loses data less often when machines of

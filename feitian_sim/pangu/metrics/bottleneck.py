@@ -44,7 +44,7 @@ def _measure_repair_share(number: int, tables: Tables) -> float | None:
 
 
 def _measure_risk_share(limit: Limit, tables: Tables) -> float | None:
-    """Return the share of the time at risk that passed before the first detection of each period, due to ``limit``."""
+    """Return the share of the time degraded that passed before the first detection of each period, due to ``limit``."""
     starts_s, ends_s = find_risk_periods_s(tables).T
     if not len(starts_s):
         return None
@@ -84,7 +84,7 @@ METRICS: tuple[Metric, ...] = (
         Metric(
             metric_id(limit),
             "ratio",
-            f"Share of the time at risk before the master knew of any loss, because of this: {limit.label} "
+            f"Share of the time degraded before the master knew of any loss, because of this: {limit.label} "
             f"({limit.key}). An outage that ends before it is detected does not count ({AtRisk.kind}).",
             partial(_measure_risk_share, limit),
             label=f"risk due to {limit.label}",

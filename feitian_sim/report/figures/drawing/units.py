@@ -71,6 +71,12 @@ def scale_of(unit: str, largest: float) -> Scale:
     return PERCENT if unit == "ratio" else Scale(1.0, unit)
 
 
+def share_scale(unit: str, largest: float, largest_of_all: float) -> Scale:
+    """Return the scale of one of several panels: that of all, unless its ticks would start with more than one zero."""
+    shared = scale_of(unit, largest_of_all)
+    return scale_of(unit, largest) if 0 < largest < shared.factor / 10 else shared
+
+
 _MAX_WINDOWS = 100_000
 #: The width of time windows that the caller of a figure has chosen.
 CHOSEN_WINDOW_S: ContextVar[float | None] = ContextVar("chosen_window_s", default=None)

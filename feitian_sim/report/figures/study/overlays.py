@@ -24,7 +24,15 @@ from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, choose_styles, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
-from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, REQUESTS_PER_S, Scale, latency, scale_of
+from feitian_sim.report.figures.drawing.units import (
+    LOG_RANGE,
+    PERCENT,
+    REQUESTS_PER_S,
+    Scale,
+    latency,
+    scale_of,
+    share_scale,
+)
 
 Curve = TypeVar("Curve")
 Figure = Callable[[Variants, Layout], Drawing | Omitted]
@@ -139,15 +147,14 @@ def _add_time_panel(builder: FigureBuilder, variants: Variants, name: str, scale
 
 
 def draw_step_panels(builder: FigureBuilder, variants: Variants, panels: Mapping[str, StepCurves]) -> None:
-    """Add panels with the mean curve of each variant. Panels of one base unit are shown in the same unit."""
+    """Add panels with the mean curve of each variant. Panels of similar values are shown in the same unit."""
     means = {
         name: {point: average_steps(runs) for point, runs in curves.items()} for name, (_, _, curves) in panels.items()
     }
-    largest: dict[str, float] = {}
-    for name, (_, unit, _) in panels.items():
-        largest[unit] = max(largest.get(unit, 0.0), *(float(series.y.max()) for series in means[name].values()))
+    largest = {name: max(float(series.y.max()) for series in means[name].values()) for name in panels}
     for name, (label, unit, _) in panels.items():
-        panel = _add_time_panel(builder, variants, name, scale_of(unit, largest[unit]), label)
+        others = [largest[other] for other, (_, other_unit, _) in panels.items() if other_unit == unit]
+        panel = _add_time_panel(builder, variants, name, share_scale(unit, largest[name], max(others)), label)
         _draw_steps(panel, variants, means[name])
 
 
