@@ -30,12 +30,13 @@ _RESAMPLED_FOR_RELEASE = (
     "dayu/fresh-deploy", "dayu/rolling-upgrade", "fuxi/alibaba-hour", "fuxi/locality", "nuwa/majority-loss",
     "nuwa/read-write-mix", "pangu/decommission", "pangu/first-year", "pangu/log-latency", "pangu/master-failover",
     "pangu/online-beside-repair", "pangu/rack-power-loss", "pangu/ten-petabytes-year", "pangu/three-zones",
-    "platform/day-in-the-life", "platform/noisy-neighbour", "platform/online-beside-batch",
-    "platform/rack-loss-end-to-end", "plugins/repair-pipelining", "plugins/replica-selection", "services/ace-shop",
-    "services/ecs-arrivals", "services/ecs-host-failure", "services/oss-rack-loss", "services/ots-hot-partition",
-    "services/ots-ycsb", "services/rds-failover", "services/rds-oltp", "shennong/detection", "validation/ceph-recovery",
-    "validation/delay-scheduling", "validation/ford", "validation/fuxi-graysort", "validation/openb-packing",
-    "validation/testbed-hdfs-13-1", "validation/yahoo-hdfs", "validation/zookeeper-throughput",
+    "platform/day-in-the-life", "platform/five-thousand-machines", "platform/noisy-neighbour",
+    "platform/online-beside-batch", "platform/rack-loss-end-to-end", "plugins/repair-pipelining",
+    "plugins/replica-selection", "services/ace-shop", "services/ecs-arrivals", "services/ecs-host-failure",
+    "services/oss-rack-loss", "services/ots-hot-partition", "services/ots-ycsb", "services/rds-failover",
+    "services/rds-oltp", "shennong/detection", "validation/ceph-recovery", "validation/delay-scheduling",
+    "validation/ford", "validation/fuxi-graysort", "validation/openb-packing", "validation/testbed-hdfs-13-1",
+    "validation/yahoo-hdfs", "validation/zookeeper-throughput",
 )  # fmt: skip
 
 

@@ -90,6 +90,9 @@ OVERRIDES = {
     "pangu/three-zones": "pangu.dataset.bytes=6TB",
     "platform/day-in-the-life": "cluster.machines_per_rack=3 ecs.hosts.count=15 pangu.dataset.bytes=8GB duration=40s "
     "load[0].arrival.rate=5/s load[1].arrival.rate=0.15/s",
+    "platform/five-thousand-machines": "cluster.racks=5 cluster.machines_per_rack=3 pangu.dataset.bytes=1GB "
+    "pangu.dataset.file_size=64MiB odps.tables[0].rows=100000 duration=40s faults[0].at=35s load[0].start=30s "
+    "load[1].arrival.rate=1/s load[2].arrival.rate=1/s load[2].objects=20 load[3].arrival.rate=1/s",
     "platform/noisy-neighbour": "duration=50s load[0].start=35s pangu.dataset.bytes=4GB "
     "load[1].jobs[0].reduce.instances=8",
     "platform/placement-under-jobs": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=10s "
