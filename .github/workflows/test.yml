@@ -29,3 +29,4 @@ jobs:
       - run: make test
       # The fast tier interprets all numeric loops, but users run them compiled.
       - run: make test-compiled
+      - run: make lint

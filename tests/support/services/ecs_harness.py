@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Generator
 from typing import Any
-
-import yaml
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
@@ -36,7 +35,7 @@ class EcsHarness:
             "fuxi": {},
             "ecs": {"images": IMAGES, **ecs},
         }
-        self.platform = build(load_text(yaml.safe_dump(scenario, sort_keys=False)))
+        self.platform = build(load_text(json.dumps(scenario)))
         self.sim = self.platform.sim
         self.cell = self.platform.cell(EcsCell)
         self.users: dict[str, Any] = {}
