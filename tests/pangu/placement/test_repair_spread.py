@@ -13,11 +13,12 @@ from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.batched.copies.targets import Targets
 from feitian_sim.pangu.config.cell import PanguConfig, RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
+from feitian_sim.pangu.master.legal_targets import best_targets
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.spread import with_spread
+from feitian_sim.pangu.placement.spread import SpreadRule, with_spread
 from feitian_sim.testing.placement import cluster
 
 pytestmark = pytest.mark.fast
@@ -107,3 +108,10 @@ def test_every_policy_repairs_on_a_legal_server(name: str, choose: Callable[...,
         targets = choose(policy, view, case.holders, stream)
         assert targets, kind
         assert targets <= case.legal, kind
+
+
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.spread])
+def test_a_repair_waits_for_exactly_the_legal_servers(name: str) -> None:
+    case = CASES[name]
+    view = cluster([2] * case.racks, case.racks_per_power_domain, case.racks_per_zone)
+    assert set(np.flatnonzero(best_targets(SpreadRule(**case.spread), view, case.holders, 1))) == case.legal
