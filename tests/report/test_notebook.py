@@ -6,12 +6,10 @@ import re
 from pathlib import Path
 from typing import Any
 
+import nbformat
 import pytest
 
 from tests.tools.notebook_outputs import PATHS, executed
-
-nbformat = pytest.importorskip("nbformat")
-pytest.importorskip("nbclient")
 
 #: Files in a simulated system have paths too, so only the usual top folders of a computer count.
 ABSOLUTE_PATH = re.compile(r"(?<![\w.])/(?:tmp|home|root|usr|var|opt|Users)/[\w./-]+")
@@ -30,6 +28,7 @@ def test_outputs_are_committed(path: Path) -> None:
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("path", PATHS, ids=lambda path: path.stem)
 def test_the_notebook_runs_and_says_the_same(path: Path) -> None:
+    pytest.importorskip("nbclient")
     notebook = executed(path)
     assert printed(notebook) == printed(nbformat.read(path, as_version=4))
     assert list_noise(notebook.cells) == []
