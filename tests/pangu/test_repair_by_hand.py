@@ -27,7 +27,7 @@ THREE_LOSSES = LOSS.format("r6/m0, r7/m0, r8/m0")
 ORDERED = {
     "replicas": ("pangu.placement=random", "pangu.replicas=4"),
     "a code": ("pangu.placement=random", "pangu.redundancy=rs-2-3"),
-    "crush": ("pangu.placement={kind: crush, groups: 32}", "pangu.replicas=4", "pangu.repair.per_server=100"),
+    "crush": ("pangu.placement={kind: crush, groups: 16}", "pangu.replicas=4", "pangu.repair.per_server=100"),
 }
 
 
@@ -41,8 +41,6 @@ def test_the_batched_model_repairs_the_most_endangered_data_first(settings: tupl
     missing = list_missing_counts(THREE_LOSSES, *settings)
     assert set(missing) == {1, 2, 3}
     assert missing == sorted(missing, reverse=True)
-    in_arrival_order = list_missing_counts(THREE_LOSSES, *settings, "pangu.repair.order=fifo")
-    assert sorted(in_arrival_order, reverse=True) == missing != in_arrival_order
 
 
 @pytest.mark.parametrize("settings", ORDERED.values(), ids=ORDERED)

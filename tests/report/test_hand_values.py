@@ -23,6 +23,7 @@ FAULT_S = 63
 DETECTED_S = FAULT_S + DETECTION_S
 REPAIRED_S = DETECTED_S + 12 * COPY_S
 MACHINE_LOSS = {
+    "duration": "8m",
     "faults": [{"kind": "machine-loss", "at": f"{FAULT_S}s", "target": {"machine": "r2/m0"}}],
     "load": [{"kind": "read", "name": "reads", "read_size": "2MB", "arrival": {"kind": "constant", "rate": "1/s"}}],
 }
@@ -99,7 +100,7 @@ def test_recovery_shows_the_repair_traffic_and_what_the_workload_got(recovery: D
     repair = read_curve(recovery, "repair", "repair", ("s", "B/s"))
     times_s = DETECTED_S - 1, DETECTED_S + 1, REPAIRED_S - 1, REPAIRED_S + 1
     assert sample_steps(repair, *times_s) == pytest.approx([0, 5e6, 5e6, 0], rel=0.001)
-    assert sample_steps(read_curve(recovery, "reads", "run", ("s", "B/s")), 300, 500) == pytest.approx([2e6, 2e6])
+    assert sample_steps(read_curve(recovery, "reads", "run", ("s", "B/s")), 300, 450) == pytest.approx([2e6, 2e6])
     _, median_s = read_curve(recovery, "latency of reads", "p50", ("s", "s"))
     assert median_s[[0, -1]] == pytest.approx(2e6 / 100e6, rel=0.02)
 
@@ -139,7 +140,7 @@ def test_a_sweep_has_each_value_at_its_own_point(tmp_path) -> None:
 
 def test_the_recovery_of_a_sweep_has_the_repair_of_each_variant(tmp_path) -> None:
     rates = {"pangu.repair.rate": ["5MB/s", "10MB/s"]}
-    overrides = {"faults": MACHINE_LOSS["faults"]}
+    overrides = MACHINE_LOSS | {"load": []}
     table = feitian_sim.sweep(write_scenario(tmp_path), rates, overrides=overrides, output=tmp_path, jobs=1)
     drawing = feitian_sim.load(table.attrs["directory"]).plot("recovery", panels=["chunks", "repair"])
     for name, rate in {"5 MB/s": 5e6, "10 MB/s": 10e6}.items():

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from pathlib import Path
+from collections.abc import Callable
+from functools import cache
 from typing import NamedTuple
 
 import numpy as np
@@ -48,8 +49,9 @@ SATURATING = (
     "pangu.repair.rate=1GB/s",
     "pangu.heartbeat.timeout=5s",
     "cluster.machine.disk.capacity=1TB",
-    "pangu.chunk_size=600MB",
-    "pangu.dataset={bytes: 7.2GB, file_size: 600MB}",
+    "pangu.placement.sample=4",
+    "pangu.chunk_size=1200MB",
+    "pangu.dataset={bytes: 7.2GB, file_size: 1200MB}",
 )
 
 CASES = {
@@ -195,24 +197,32 @@ def compute_values(
     return {name.removeprefix(PREFIX): cell.value for name, cell in list_cells([assessment], assumptions, switch).items()}
 
 
+@pytest.fixture(scope="module")
+def create_design(tmp_path_factory: pytest.TempPathFactory) -> Callable[..., Design]:
+    """A function from settings to a design. Cases with the same settings share its simulated losses."""
+    scenario = write_scenario(tmp_path_factory.mktemp("designs"))
+    return cache(lambda *settings: Design(load(scenario, settings)))
+
+
 def test_every_row_has_a_hand_value() -> None:
     covered = {split_row_name(PREFIX + name)[0] for case in CASES.values() for name in case.values}
     assert covered == set(DESIGN_ROWS), "add a value for each new row to CASES"
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_the_rows_have_their_hand_values(name: str, tmp_path: Path) -> None:
+def test_the_rows_have_their_hand_values(name: str, create_design: Callable[..., Design]) -> None:
     case = CASES[name]
-    scenario = write_scenario(tmp_path)
-    current = None if case.current is None else Design(load(scenario, case.current))
-    values = compute_values(Design(load(scenario, case.settings)), case.sections, case.incidents, current)
+    current = None if case.current is None else create_design(*case.current)
+    values = compute_values(create_design(*case.settings), case.sections, case.incidents, current)
     assert {row: values[row] for row in case.values} == pytest.approx(case.values, rel=case.tolerance_ratio, abs=0)
 
 
-def test_unequal_racks_differ_in_the_mean_the_worst_and_the_time_without_redundancy(tmp_path: Path) -> None:
+def test_unequal_racks_differ_in_the_mean_the_worst_and_the_time_without_redundancy(
+    create_design: Callable[..., Design],
+) -> None:
     """``hdfs`` fills racks unequally, and puts two of three replicas on one rack. Those chunks are repaired first."""
     settings = "cluster.machines_per_rack=2", "pangu.replicas=3", "pangu.placement=hdfs"
-    design = Design(load(write_scenario(tmp_path), settings))
+    design = create_design(*settings)
     racks = design.runs.layout.servers() // 2
     lost_counts = np.array([(racks == rack).sum(axis=1) for rack in range(3)])
     degraded_s = DETECTION_S + COPY_S * lost_counts.sum(axis=1)

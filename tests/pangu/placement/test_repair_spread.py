@@ -22,11 +22,11 @@ from feitian_sim.pangu.placement.spread import SpreadRule, with_spread
 from feitian_sim.testing.placement import cluster
 
 pytestmark = pytest.mark.fast
-CHUNK_COUNT = 16
+CHUNK_COUNT = 8
 #: These two may put several replicas on a rack, unless a rule is stated.
 SHARING_RACKS = {"random", "hdfs"}
 #: Each placement group costs time.
-OPTIONS = {"crush": {"groups": 8}, "rendezvous": {"groups": 8}}
+OPTIONS = {"crush": {"groups": 4}, "rendezvous": {"groups": 4}}
 WITH_RULES = [kind for kind, policy in POLICIES.items() if not policy.keeps_no_rule]
 
 
