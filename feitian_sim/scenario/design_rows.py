@@ -201,7 +201,7 @@ def _list_rows() -> Iterator[DesignRow]:
         label="rebalancing time after a rack is added",
         unit="s",
         better="lower",
-        definition="The time for which data is moved after a rack is added.",
+        definition="The time from adding a rack until the last move ends. It includes the wait for the first plan.",
     )
     yield DesignRow(
         name="design.growth_imbalance_ratio",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import io
 import re
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -200,3 +201,12 @@ def test_each_power_outage_adds_its_probability_to_that_of_the_year() -> None:
     counts, probabilities = read_curve(DesignPlots(table)("outages"), "outages", "pangu", ("", ""))
     assert counts[[0, -1]] == pytest.approx([0.001, 10])
     assert probabilities == pytest.approx(1 - 0.999 * 0.9**counts)
+
+
+def test_a_repair_that_ends_at_the_instant_of_a_sample_ends_the_curve_then(tmp_path: Path) -> None:
+    fault = {"kind": "disk-fail", "at": "60s", "target": {"disk": "r2/m0/d0"}}
+    results = feitian_sim.run(write_scenario(tmp_path), overrides={"faults": [fault]}, output=tmp_path, figures=False)
+    repaired_s = 60 + 12 * COPY_S
+    assert results.metrics["pangu.time_at_risk_s"] == repaired_s - 60
+    curve = read_curve(results.plot("recovery"), "redundancy", "1 replica missing", ("s", ""))
+    assert sample_steps(curve, repaired_s - 1, repaired_s + 1) == [1, 0]

@@ -36,4 +36,7 @@ def trace_redundancy(run: Tables) -> RedundancyLevels:
             points = np.searchsorted(times_s, columns[time])
             counts[:, points] = 0
             counts[columns["missing"], points] = columns["chunks"]
+        if kind == "pangu.redundancy":
+            # A sample may also precede the last repair of the same instant.
+            counts[:, np.searchsorted(times_s, restored_s)] = 0
     return RedundancyLevels(times_s, {missing: row for missing, row in enumerate(counts) if missing and row.any()})
