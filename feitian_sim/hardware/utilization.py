@@ -66,6 +66,8 @@ class Utilization:
         by_proxy: Callable[[int], float] | None = None,
         spare_s: Callable[[], Mapping[str, float]] = dict,
     ) -> None:
+        #: Whether the busy seconds are estimated from a sample of the requests.
+        self.is_sampled = False
         self._spare_s = spare_s
         self._has_messages = by_link is None
         self._by_proxy = by_proxy
@@ -197,7 +199,9 @@ class Utilization:
         found = {}
         for resource_type in worked:
             absent = absent_ratios.get(resource_type) or absent_ratios[""]
-            found[resource_type] = _summarize(self._datacenter, resource_type, ratios[resource_type], absent)
+            found[resource_type] = _summarize(
+                self._datacenter, resource_type, ratios[resource_type], absent, is_sampled=self.is_sampled
+            )
         for uplink, nic in (("uplink", "nic"), ("client_uplink", "client_nic")):
             if uplink not in found or nic not in found:
                 continue
@@ -333,21 +337,32 @@ def _identify_link(datacenter: DataCenter, link: int) -> tuple[str, str]:
 
 
 def _summarize(
-    datacenter: DataCenter, resource_type: str, ratios: Mapping[str, float], absent_ratios: Mapping[str, float]
+    datacenter: DataCenter,
+    resource_type: str,
+    ratios: Mapping[str, float],
+    absent_ratios: Mapping[str, float],
+    *,
+    is_sampled: bool = False,
 ) -> _Summary:
     """Return the utilisation of a type of resource over the time in which each resource existed.
 
     Both mappings have shares of the whole measured time, by name. ``ratios`` may omit idle hardware.
+    A sample has too few requests for a device that existed only briefly: the noisiest such device would be the busiest.
+    So if the work ``is_sampled``, the time in which a device was absent counts with the mean of its type.
     """
-    while_present = {name: _exclude_absence(ratio, absent_ratios.get(name, 0.0)) for name, ratio in ratios.items()}
-    busiest = max(while_present, key=while_present.__getitem__)
     names = _list_devices(datacenter, resource_type) or list(ratios)
     single = [ratio for name, ratio in ratios.items() if _RACK_DISKS not in name]
     of_racks = [ratio for name, ratio in ratios.items() if _RACK_DISKS in name]
     count = max(len(single), len(names))
     mean_ratio = math.fsum(single) / count + math.fsum(of_racks) / len(datacenter.racks)
     absent_ratio = math.fsum(absent_ratios.get(name, 0.0) for name in names) / count
-    return _Summary(busiest, while_present[busiest], _exclude_absence(mean_ratio, absent_ratio))
+    mean_while_present = _exclude_absence(mean_ratio, absent_ratio)
+    if is_sampled:
+        by_name = {name: ratio + absent_ratios.get(name, 0.0) * mean_while_present for name, ratio in ratios.items()}
+    else:
+        by_name = {name: _exclude_absence(ratio, absent_ratios.get(name, 0.0)) for name, ratio in ratios.items()}
+    busiest = max(by_name, key=by_name.__getitem__)
+    return _Summary(busiest, by_name[busiest], mean_while_present)
 
 
 def _exclude_absence(busy_ratio: float, absent_ratio: float) -> float:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from feitian_sim.hardware.facts import Busiest
 from feitian_sim.pangu.batched.request_facts import RequestWindow
 from tests.support.pangu.batched_runs import reads, run
 
@@ -53,3 +54,16 @@ def test_long_windows_give_the_repair_and_the_latencies_of_all_requests(load):
     }
     for name, tolerance in tolerances.items():
         assert windowed[name] == pytest.approx(whole[name], rel=tolerance), name
+
+
+def test_the_few_sampled_requests_of_a_disk_that_is_lost_early_do_not_make_it_the_busiest():
+    """A read takes a disk for 20 ms, so 20 reads a second keep it 40 % busy, and 50 % without one of five racks."""
+    result = run(
+        [reads(20 * 100, "1MiB")],
+        {"dataset": {"bytes": "1TB"}, "heartbeat": {"timeout": "10s"}, "request_budget": 100_000},
+        cluster={"racks": 5, "machines_per_rack": 5, "machine": {"disks": 4, "nic": "25Gbit/s"}},
+        faults=[{"kind": "machine-loss", "at": "60s", "target": {"rack": "r3", "mode": "all"}}],
+        duration="10h",
+        sample_every="30m",
+    )
+    assert result.tables.lookup(Busiest.kind, "resource_type", "busy_ratio")["disk"] == pytest.approx(0.55, abs=0.1)
