@@ -133,7 +133,8 @@ validation:
       tolerance: 10%
       source: "Table 3; the size of a burst among 5,000 nodes is fitted to R=2"
       known_gap:
-        simulated: "1.035e+08d"
+        # The closed form for one stripe under these periodic bursts. One estimate scatters around it by 1 %.
+        simulated: "1.054e+08d"
         reason: >-
           Bursts of one size take three replicas far more rarely than Google's, a few of which are very large.
   not_expressed:
