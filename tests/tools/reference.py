@@ -41,8 +41,8 @@ VALIDATION_TABLE = REFERENCE / "validation.csv"
 SHOWCASE = {
     "tour": "recovery",
     "quickstart": "recovery",
-    "pangu/placement": "pareto",
-    "pangu/coding": "pareto",
+    "pangu/placement": "sweep",
+    "pangu/coding": "sweep",
     "pangu/rack-power-loss": "recovery",
     "pangu/scale-out": "scaling",
     "pangu/online-beside-repair": "latency",

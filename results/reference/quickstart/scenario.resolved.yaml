@@ -1,5 +1,5 @@
 name: quickstart
-question: A rack loses power while clients write and read. How long are chunks at risk, and what do the 
+question: A rack loses power while clients write and read. How long are chunks degraded, and what do the 
   clients feel?
 seed: 42
 runs: 1

@@ -59,6 +59,8 @@ cluster:
     life_years: 5.0
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
+  sample_machines:
+  - '*'
 kuafu:
   proxies: true
   cpu_per_message: 20us

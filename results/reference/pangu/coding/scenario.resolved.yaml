@@ -1,9 +1,9 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to 
   readers?
-description: 'The same data, load and failure under two schemes: `feitian compare scenarios/pangu/coding.yaml -j
-  2`. 300 TB fill the 1.44 PB of 60 servers to 62.5 % with replicas-3 and to 31.3 % with rs-6-3. Add rs-10-4 (29.2
-  %) and lrc-12-2-2 (27.8 %) to the sweep for wider codes; the run is long enough for them too. A rack is lost for
+description: 'The same data, load and failure under two schemes: `feitian compare scenarios/pangu/coding.yaml`.
+  300 TB fill the 1.44 PB of 60 servers to 62.5 % with replicas-3 and to 31.3 % with rs-6-3. Add rs-10-4 (29.2 %)
+  and lrc-12-2-2 (27.8 %) to the sweep for wider codes; the run is long enough for them too. A rack is lost for
   good, and the run lasts until every scheme has repaired. Reads of the missing pieces are decoded meanwhile. What
   a burst of four machines would destroy is counted from the layout (pangu.survey).'
 seed: 42

@@ -1,11 +1,11 @@
 name: placement
 question: Which placement of replicas recovers fastest, loses least in a burst, and costs the least?
-description: 'The default comparison: `feitian compare scenarios/pangu/placement.yaml -j 2`. 400 servers hold 2
-  PB in 30 million chunks and are 62.5 % full. Every policy meets the same reads and the same rack that is lost
-  for good, and runs until it has repaired. What a burst of 1 % of the machines would take is counted from the layout
-  (pangu.survey), since it is too rare to be simulated. Replicas on distinct racks help against the rack and not
-  against the burst: a planner needs both. `random` keeps some chunks on the lost rack alone. They are never restored,
-  so its time at risk is a lower bound.'
+description: 'The default comparison: `feitian compare scenarios/pangu/placement.yaml`. 400 servers hold 2 PB in
+  30 million chunks and are 62.5 % full. Every policy meets the same reads and the same rack that is lost for good,
+  and runs until it has repaired. What a burst of 1 % of the machines would take is counted from the layout (pangu.survey),
+  since it is too rare to be simulated. Replicas on distinct racks help against the rack and not against the burst:
+  a planner needs both. `random` keeps some chunks on the lost rack alone. They are never restored, so its time
+  degraded is a lower bound.'
 seed: 42
 runs: 3
 duration: 16h

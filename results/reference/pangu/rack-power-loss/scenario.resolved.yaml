@@ -1,6 +1,6 @@
 name: rack-power-loss
-question: How long are chunks at risk when one of twenty racks loses power for 40 minutes, and what do clients
-  feel meanwhile?
+question: How long are chunks degraded when one of twenty racks loses power for 40 minutes, and what do 
+  clients feel meanwhile?
 seed: 42
 runs: 1
 duration: 1h
