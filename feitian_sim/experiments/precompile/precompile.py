@@ -12,6 +12,7 @@ from contextlib import suppress
 from importlib.metadata import version
 from pathlib import Path
 
+from feitian_sim.experiments.results.confinement import write_file
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.jit.compiled import compiling, find_cache_folder, hash_values
 
@@ -53,8 +54,8 @@ def compile_loops(notify: Callable[[str], None]) -> None:
             notify(f"step {number} of {len(scenarios)}: {loaded.scenario.name.replace('-', ' ')}")
             build(loaded).run()
     # The folder may have been deleted meanwhile.
-    with suppress(OSError):
-        _locate_stamp(folder).write_bytes(code_hash)
+    with suppress(OSError, EnvironmentFailure):
+        write_file(folder, _locate_stamp(folder).name, code_hash)
 
 
 def _locate_stamp(folder: Path) -> Path:
