@@ -154,7 +154,8 @@ def test_small_requests_beside_a_repair_wait_as_in_the_queueing_model(
     classes: bool, scenarios: Path, tmp_path: Path
 ) -> None:
     path = scenarios / "pangu" / "online-beside-repair.yaml"
-    overrides = {"runs": 1, "sweep": "{}", "sample_every": "15s", "cluster.sharing.classes": classes}
+    # The mean of the scenario's three runs: the median of one run was 1 to 5 % above the model, depending on the seed.
+    overrides = {"sweep": "{}", "sample_every": "15s", "cluster.sharing.classes": classes}
     done = feitian_sim.run(path, overrides=overrides, output=tmp_path)
     assert done.ok
     for metric, value in published(load(path).scenario, **{"cluster.sharing.classes": classes}).items():

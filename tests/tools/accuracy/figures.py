@@ -402,7 +402,11 @@ def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[F
         is_stale = shown[-1] > missing.iloc[len(missing) * 9 // 10 - 1 :].max()
         # The curve also has the losses between two samples, whose peak the series of groups at risk records.
         peak = max(missing.max(), tables.column("pangu.at_risk", "groups").max(initial=0))
-        if (shown < missing).any() or series.y.max() > peak or is_stale:
+        restored_s = tables.column("pangu.at_risk", "since_s")[tables.column("pangu.at_risk", "groups") == 0]
+        # A sample may precede a restoration of the same instant, and then has the value from before it.
+        is_restored = missing.index.isin(restored_s)
+        just_before = series.y[np.maximum(np.searchsorted(series.x, missing.index, side="left") - 1, 0)]
+        if ((shown < missing) & ~(is_restored & (just_before > 0))).any() or series.y.max() > peak or is_stale:
             yield "the recovery overlay differs from the samples", f"peaks of {series.y.max():g} and {peak:g}"
     if used := result.metrics.get("fuxi.cpu_used_ratio"):
         usage, (series, _) = _read_frame(tables, "fuxi.usage"), overlays["utilization"]["cpu"]
