@@ -406,7 +406,8 @@ def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[F
         # A sample may precede a restoration of the same instant, and then has the value from before it.
         is_restored = missing.index.isin(restored_s)
         just_before = series.y[np.maximum(np.searchsorted(series.x, missing.index, side="left") - 1, 0)]
-        if ((shown < missing) & ~(is_restored & (just_before > 0))).any() or series.y.max() > peak or is_stale:
+        shown_at_sample = np.where(is_restored, np.maximum(shown, just_before), shown)
+        if (shown_at_sample < missing).any() or series.y.max() > peak or is_stale:
             yield "the recovery overlay differs from the samples", f"peaks of {series.y.max():g} and {peak:g}"
     if used := result.metrics.get("fuxi.cpu_used_ratio"):
         usage, (series, _) = _read_frame(tables, "fuxi.usage"), overlays["utilization"]["cpu"]
