@@ -18,7 +18,6 @@ from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.kernel.settings.datasets import datasets
 from tests.support.outside_data import skip_without
 from tests.support.timing import FakeClock
-from tests.tools import durations
 
 # A busy machine is no defect of the code: no test fails because of the time that it took.
 settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -33,22 +32,6 @@ _YOUNG_COLLECTOR = Mock(wraps=gc, collect=lambda: gc.collect(0))
 REPOSITORY = Path(__file__).resolve().parents[1]
 
 
-def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--record-durations", action="store_true", help="write the CPU times to tests/durations.csv")
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    if config.getoption("--record-durations"):
-        config.pluginmanager.register(durations.Recorder())
-
-
-# Before pytest selects tests by their marks.
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Assign the tiers."""
-    durations.assign_tiers(items, durations.read_durations())
-
-
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
     """Make a test independent of the computer's speed. Unlike a fixture, this also covers fixtures of wider scopes."""
@@ -59,7 +42,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         # Figures are built and written, but rendering them would take most of the time of many tests.
         if not item.get_closest_marker("rendered"):
             patch.setattr("feitian_sim.report.figures.drawing.builder.Drawing.image", lambda *_: b"<svg></svg>")
-        if durations.get_tier(item) != "fast":
+        if item.get_closest_marker("slow") or item.get_closest_marker("release"):
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
         patch.setattr("feitian_sim.kernel.jit.compiled._import_backend", _reject_compilation)

@@ -230,6 +230,7 @@ def test_private_names_are_found() -> None:
     assert private_names(code) == ["feitian_sim.report", "feitian_sim.scenario.load", "feitian_sim.kernel"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("choice", [choice for system in SUBSYSTEMS for choice in system.choices], ids=lambda c: c.key)
 def test_every_key_for_a_policy_takes_a_class(choice: Choice) -> None:
     class Empty:

@@ -137,6 +137,7 @@ def test_an_unelected_server_renews_what_an_election_needs(cell: Cell) -> None:
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("subject", ["user", "module", "operator"])
 def test_an_unelected_server_rejects_other_subjects(cell: Cell, subject: str) -> None:
     identities = cell.platform.identities
@@ -148,6 +149,7 @@ def test_an_unelected_server_rejects_other_subjects(cell: Cell, subject: str) ->
     assert_rejected(renew_at_a_standby(cell, credentials[subject]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bar", [False, True])
 def test_an_unelected_server_rejects_a_revoked_subject(cell: Cell, bar: bool) -> None:
     credential = nuwa_server(cell)
@@ -155,6 +157,7 @@ def test_an_unelected_server_rejects_a_revoked_subject(cell: Cell, bar: bool) ->
     assert_rejected(renew_at_a_standby(cell, credential))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("condition", ["has_expired", "is_nuwa_down"])
 def test_an_unelected_server_renews_nothing_while_an_election_is_possible(cell: Cell, condition: str) -> None:
     assert_rejected(renew_at_a_standby(cell, nuwa_server(cell), **{condition: False}))

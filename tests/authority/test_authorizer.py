@@ -110,6 +110,7 @@ STEPS = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(STEPS)
 @settings(max_examples=60, deadline=None)
 def test_remembering_never_changes_a_verdict(steps: list[Any]) -> None:

@@ -46,6 +46,7 @@ def test_half_of_the_process_faults_hit_the_processes_that_run_the_databases():
     assert 450 < sum(target in aimed for target in drawn) < 550
 
 
+@pytest.mark.slow
 def test_timeouts_are_found_at_any_depth_and_intervals_are_not():
     """The file states lock_wait, idle, standby_timeout, session, attempt_timeout and deadline. Its heartbeat is none."""
     rds = load("scenarios/check/databases.yaml").scenario.rds

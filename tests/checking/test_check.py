@@ -183,6 +183,7 @@ def test_a_bound_that_is_too_short_is_kept_with_a_warning():
     assert "may fail for that reason alone" in generator.note
 
 
+@pytest.mark.slow
 def test_the_default_bound_grows_with_the_timeouts_of_a_long_run():
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 1h\ncheck: {{}}\n"))
     trial = generator.trial(0)
@@ -231,6 +232,7 @@ def test_a_run_whose_time_stands_still_is_stopped():
     assert (finding.invariant, finding.time_ns) == ("G8", 1000)
 
 
+@pytest.mark.slow
 def test_a_preloaded_file_that_was_moved_is_in_the_tree_of_the_next_master():
     """OTS renames the preloaded files of the table in which OSS keeps its objects."""
     text = """

@@ -35,6 +35,7 @@ def test_counting_changes_no_run():
         assert not plain.exercised
 
 
+@pytest.mark.slow
 def test_the_counts_are_those_that_clients_and_servers_report():
     generator = TrialGenerator(load(_NUWA, ["load[0].operations=30", "check.end_early=null"]), "none")
     fault = {"kind": "machine-slow", "every": "1s", "duration": "1ms", "factor": 2, "target": {"machine": "r0/m0"}}
@@ -86,7 +87,6 @@ def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.C
     assert "has no file *.yaml" in capsys.readouterr().err
 
 
-@pytest.mark.fast
 def test_what_was_never_evaluated_names_its_remedy(capsys: pytest.CaptureFixture[str]):
     invoke(["check", str(_NUWA), "-n", "1", "--profile", "none", "--double", "0", "--no-shrink", "-q"])
     lines = capsys.readouterr().out.splitlines()

@@ -193,6 +193,7 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
     assert {"zone-loss", "network-partition"} <= kinds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("check", "replicas", "survives_a_loss"), [("blocks", 3, True), ("blocks", 2, False), ("chunks", 2, True)]
 )

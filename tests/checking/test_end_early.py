@@ -99,6 +99,7 @@ def test_a_run_ends_at_the_same_time_whoever_evaluates_it():
     assert _run(generator, alone)[1] == _run(generator, trial)[1] < _END_NS
 
 
+@pytest.mark.slow
 def test_a_core_that_answers_nobody_is_waited_for(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(NuwaClient, "_finish", lambda *_: None)
     generator = _generator(0.0)
@@ -258,6 +259,7 @@ def test_heartbeats_are_explicit_only_around_a_fault_of_messages():
     assert affected[None] >= 8
 
 
+@pytest.mark.slow
 def test_drawn_faults_of_messages_are_over_when_the_core_is_healed():
     generator = TrialGenerator(load(_NUWA), "network")
     faults = [fault for seed in range(30) for fault in generator.scenario(generator.trial(seed)).scenario.faults]

@@ -306,7 +306,6 @@ def _replay(invariant_id: str, history: list[Any]) -> Invariant:
 
 
 @pytest.mark.parametrize(("excuse", "history"), SCOPED, ids=[excuse for excuse, _ in SCOPED])
-@pytest.mark.fast
 def test_only_a_fault_on_the_related_object_excuses(excuse: str, history: Callable[[Pick], list[Any]]):
     invariant_id, name = excuse.split("/")
     assert list(_replay(invariant_id, history(lambda related, _: related)).excused) == [name]

@@ -108,6 +108,7 @@ def test_a_seed_whose_own_settings_cost_more_is_no_finding():
     assert not evaluate_trial(generator, generator.trial(0)).failed
 
 
+@pytest.mark.slow
 def test_retransmissions_to_a_machine_that_stays_faulty_are_no_leak():
     text = "name: idle\nduration: 20s\ncluster: {racks: 2, machines_per_rack: 2}\nnuwa: {servers: 3}\ncheck: {}"
     generator = TrialGenerator(load_text(text))
@@ -188,6 +189,7 @@ def test_a_run_reports_what_has_not_recovered(target, restart_after, expected):
     assert list_unhealthy(build(load_text(CELL + fault)).run()) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(("duration", "is_degraded"), [("20s", True), ("30m", False)])
 def test_the_first_screen_says_whether_the_run_ended_degraded(tmp_path, capsys, model, duration, is_degraded):

@@ -63,6 +63,7 @@ def test_a_threshold_falls_on_both_sides_of_a_size_of_the_loads():
     assert {40 * KIB - 1, 40 * KIB} <= _values(Threshold("1kB", "1MB"), 5)
 
 
+@pytest.mark.slow
 def test_a_fast_load_after_the_faults_does_not_narrow_the_range_of_costs():
     def costs(*loads: str) -> set[str]:
         knobs = _generator("databases", f"load=[{', '.join(loads)}]").knobs
@@ -171,6 +172,7 @@ def test_fewer_servers_stay_down_with_less_drawn_redundancy():
     assert count_smallest_core("replicas-2") > count_smallest_core("replicas-3")
 
 
+@pytest.mark.slow
 def test_every_system_declares_ranges():
     options = [option for name in ("everything", "drains") for option in _generator(name).knobs.options]
     assert {option.system for option in options} == {"kuafu", *(subsystem.name for subsystem in SUBSYSTEMS)}

@@ -35,6 +35,7 @@ def test_a_long_outage_is_decided(last: str, expected: str) -> None:
     assert check(history.operations, RowGroup(), budget_steps=150_000).verdict == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("model", "choice"), [(TreeNode(), histories.tree_node), (TokenFile(), histories.token_file)])
 def test_a_wrong_choice_is_undone_before_unknown_writes_are_combined(model: Deterministic, choice: histories.Choice):
     """About 100 of 10,000 operations are unknown writes. A depth-first search needs millions of steps."""

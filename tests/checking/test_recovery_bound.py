@@ -36,6 +36,7 @@ def _create_generator(text: str, duration: str = "1d") -> TrialGenerator:
     return TrialGenerator(load_text(f"{_CELL}duration: {duration}\nsample_every: {duration}\n{text}"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("section", "check", "converge_s"),
     [
@@ -58,6 +59,7 @@ def test_the_bound_is_three_times_the_longest_wait(section: str, check: str, con
     assert _create_generator(f"{section}\ncheck: {check}").check.converge == converge_s * SECOND
 
 
+@pytest.mark.slow
 def test_a_slow_election_raises_no_false_alarm():
     generator = _create_generator("extends: zookeeper\ncheck: {faults_until: 20s}", duration="150s")
     finding = evaluate_trial(generator, generator.trial(7100000))
@@ -65,6 +67,7 @@ def test_a_slow_election_raises_no_false_alarm():
     assert finding.evaluated["RG2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "timeout_s"),
     [
@@ -115,6 +118,7 @@ def test_markers_name_known_parts():
     assert {part for mark in marks if isinstance(mark, WaitsWith) for part in mark.parts} <= known
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("preset", PRESETS)
 def test_the_campaign_checks_recovery_with_every_preset(preset: str):
     generator = TrialGenerator(load_text(json.dumps(create_scenario(preset))))

@@ -56,6 +56,7 @@ def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytes
         assert f"{tiny}:7:56: no release 1.2 of kuafu is in the database" in shown.out + shown.err
 
 
+@pytest.mark.slow
 def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny) == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
@@ -63,6 +64,7 @@ def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, c
     assert lines[-1].startswith("Explore   feitian explore")
 
 
+@pytest.mark.slow
 def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.CaptureFixture[str]):
     tiny.write_text(TEXT.replace("}}]", "}}, {kind: pause, at: 7s}]"), encoding="utf-8")
     assert applied(tiny) == ExitCode.DONE
@@ -72,6 +74,7 @@ def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.Capt
     assert "--answer go" in shown
 
 
+@pytest.mark.slow
 def test_without_a_terminal_a_gate_says_how_to_answer(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny, "--step") == ExitCode.DONE
     shown = capsys.readouterr().out

@@ -81,7 +81,6 @@ def test_a_year_without_a_loss_gives_no_figure_by_plain_simulation(answer):
     assert "gives an estimate: --method" in reported
 
 
-@pytest.mark.fast
 def test_a_horizon_too_short_for_a_repair_is_rejected(answer):
     _, reported = answer("--horizon", "1h", code=ExitCode.REJECTED)
     assert "too short" in reported
@@ -177,6 +176,7 @@ def test_a_machine_that_never_returns_loses_its_data(answer):
     assert crashed["diagnostics"][0]["code"] == "endless-outage"
 
 
+@pytest.mark.slow
 def test_notes_mention_a_small_dataset_and_no_rack_to_spare(cell: Path):
     small, large, tight = (
         " ".join(map(str, LossEstimator(load(cell, [*settings, "durability.repair.time=1h"])).diagnose(None)))

@@ -11,6 +11,7 @@ from feitian_sim.cli.init import TEMPLATES
 from feitian_sim.cli.main import invoke
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("template", list(TEMPLATES))
 def test_every_template_is_right(template: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["init", str(tmp_path), "--template", template]) == ExitCode.DONE

@@ -26,6 +26,7 @@ def _raising(error: BaseException) -> Callable[[], object]:
     return work
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments", [["--help"], ["run", "--help"], ["dayu", "apply", "--help"], ["--version"], ["completion", "bash"]]
 )

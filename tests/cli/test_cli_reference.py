@@ -19,6 +19,7 @@ def _document(arguments: list[str], capsys: pytest.CaptureFixture[str]) -> dict[
     return dict(document)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "name"),
     [
@@ -64,6 +65,7 @@ def test_what_is_listed_is_explained(kind: str, capsys: pytest.CaptureFixture[st
         assert _document(["explain", row["name"]], capsys)["key"] == row["name"].rpartition(": ")[2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("word", "best"), [("Tubo", "fuxi.tubo"), ("throughput", "_per_s"), ("rack power", "rack-power")]
 )
@@ -91,11 +93,13 @@ def test_an_unknown_key_names_the_nearest(capsys: pytest.CaptureFixture[str]) ->
     assert "placement" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_schema_is_json_schema(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["schema"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["$schema"].startswith("http://json-schema.org/")
 
 
+@pytest.mark.slow
 def test_an_estimate_says_that_it_is_rough(
     queue: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -145,6 +145,7 @@ def test_nothing_is_shown_of_progress_when_quiet(queue: Path, capsys: pytest.Cap
     assert capsys.readouterr().err == ""
 
 
+@pytest.mark.slow
 def test_verify_and_show_and_lint(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(queue) == ExitCode.DONE
     assert invoke(["verify", str(queue.parent / "out"), "--quiet"]) == ExitCode.DONE
@@ -159,7 +160,6 @@ def test_verify_and_show_and_lint(queue: Path, capsys: pytest.CaptureFixture[str
     assert "shown.yaml:2:" in capsys.readouterr().out
 
 
-@pytest.mark.fast
 def test_answers_of_queries_are_printed_and_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "sales.csv").write_text("item,amount\npen,2\ncup,5\npen,4\n")
     (tmp_path / "q.yaml").write_text(

@@ -71,6 +71,7 @@ def test_the_sections_come_in_order_and_before_the_figures(
     assert "feitian explore" in footer
 
 
+@pytest.mark.slow
 def test_a_load_has_its_rate_before_and_during_the_incident(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Two reads a second arrive throughout, and the two other replicas serve all of them."""
     _run(incident, "--no-figures", "--json")
@@ -163,6 +164,7 @@ def test_the_table_of_loads_treats_failures_as_the_metrics_of_the_service_do() -
     assert (stats.succeeded, stats.errors, stats.p50_s) == (2, 1, 0.5)
 
 
+@pytest.mark.slow
 def test_an_overloaded_load_says_so_and_passes_no_latency_limit(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

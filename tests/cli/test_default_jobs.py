@@ -19,6 +19,9 @@ from feitian_sim.experiments.studies.runner import _Runner
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from feitian_sim.scenario import load
 
+pytestmark = pytest.mark.slow
+
+
 #: Three racks can rebuild a rack with two replicas, but only a machine with three.
 DESIGNS = """\
 name: designs
@@ -72,7 +75,6 @@ def test_python_uses_one_process(queue: Path, batches: list[tuple[int, int]]) ->
     assert batches == []
 
 
-@pytest.mark.slow
 def test_all_designs_start_at_once(batches: list[tuple[int, int]]) -> None:
     command = "assess designs.yaml --quick --no-figures --set pangu.replicas=2 --vary pangu.repair.rate=10MB/s,50MB/s"
     assert invoke(command.split()) is ExitCode.DONE
@@ -87,7 +89,6 @@ def _read_document(command: str, capsys: pytest.CaptureFixture[str]) -> tuple[di
     return json.loads(printed.out) | {"directory": ""}, warnings
 
 
-@pytest.mark.slow
 def test_a_table_and_its_warnings_do_not_depend_on_the_processes(capsys: pytest.CaptureFixture[str]) -> None:
     command = "assess designs.yaml --quick --no-figures --vary pangu.replicas=3,2,7,8"
     document, warnings = _read_document(f"{command} -j 1 -o one", capsys)
@@ -98,7 +99,6 @@ def test_a_table_and_its_warnings_do_not_depend_on_the_processes(capsys: pytest.
     assert document["columns"][0]["assessments"][0]["room"]["failure"] is not None
 
 
-@pytest.mark.slow
 def test_validations_do_not_depend_on_the_processes(queue: Path, capsys: pytest.CaptureFixture[str], monkeypatch) -> None:
     quantity = {
         "quantity": "waiting time",
@@ -120,7 +120,6 @@ def test_validations_do_not_depend_on_the_processes(queue: Path, capsys: pytest.
     assert _read_document("validate a.yaml b.yaml c.yaml", capsys) == alone
 
 
-@pytest.mark.slow
 def test_the_status_shows_what_a_worker_is_doing(queue: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     shown = []
     describe = _Runner._describe_progress
@@ -130,7 +129,6 @@ def test_the_status_shows_what_a_worker_is_doing(queue: Path, monkeypatch: pytes
     assert not ACTIVITY.part
 
 
-@pytest.mark.slow
 def test_the_error_of_a_worker_is_raised_after_the_earlier_results() -> None:
     results = map_in_workers(int, ["1", "2", "three", "4"], jobs=2)
     assert [next(results), next(results)] == [1, 2]
@@ -138,7 +136,6 @@ def test_the_error_of_a_worker_is_raised_after_the_earlier_results() -> None:
         next(results)
 
 
-@pytest.mark.slow
 def test_a_bug_in_a_task_is_raised_as_without_workers(queue: Path, tmp_path: Path) -> None:
     # `divmod` takes two arguments, and is given three.
     task = DocumentTask(ScenarioSpec.of(load(queue)), tmp_path / "task", "bug", "bug.json", compute=divmod)

@@ -31,6 +31,7 @@ def test_a_word_is_defined(word: str, text: str) -> None:
     assert text in "".join(map(str, explain_label(word)))
 
 
+@pytest.mark.slow
 def test_the_command_prints_every_meaning_of_a_label(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["explain", "longest stall"]) == ExitCode.DONE
     screen = capsys.readouterr().out

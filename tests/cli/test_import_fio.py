@@ -83,6 +83,7 @@ def test_a_solid_state_disk_is_recovered(tmp_path: Path, gain: int):
     assert (disk.half_duplex, fitted.warnings) == (False, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("jobs", "determined"),
     [
@@ -159,6 +160,7 @@ def test_the_scenario_has_the_disk(tmp_path: Path):
     assert (disk.seek, disk.capacity) == (pytest.approx(9e6 - 4096 / 0.25, rel=0.001), 12 * 10**12)
 
 
+@pytest.mark.slow
 @pytest.mark.data("fio")
 @pytest.mark.parametrize(("kind", "count"), [("hdd", 2), ("ssd", 1)])
 def test_real_disks_are_reproduced(data_dir: Path, kind: str, count: int):

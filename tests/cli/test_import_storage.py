@@ -43,6 +43,7 @@ def load_imported(imported, folder: Path):
     return load(imported.write(folder / "imported.yaml", force=True)[0]).scenario
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [TABLE, f"$ ceph osd df tree\n{TABLE}{TOTAL}", re.sub(" +", " ", TABLE), f"```\n{TABLE}```\nThanks"],

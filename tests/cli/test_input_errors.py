@@ -33,6 +33,7 @@ def test_a_design_that_cannot_be_placed_leaves_only_its_error(tmp_path: Path, ca
     assert list((tmp_path / "out").iterdir()) == []
 
 
+@pytest.mark.slow
 def test_the_runs_before_an_input_error_are_reused(queue: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
     output = queue.parent / "out"
     run_once = task.run_once

@@ -21,6 +21,7 @@ expect: [fuxi.jobs_finished_count == 2]
 TRACE = "0,j_1,M1,5,100,1,2\n1,j_2,M1,five,100,1,2\n2,j_3,M1,5,100,1,2\n"
 
 
+@pytest.mark.slow
 def test_the_rest_of_a_bad_trace_runs_when_asked_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """File and line first; then two jobs of three, and the row that was dropped."""
     scenario = tmp_path / "replay.yaml"

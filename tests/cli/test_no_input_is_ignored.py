@@ -58,6 +58,7 @@ def read_errors(capsys: pytest.CaptureFixture[str]) -> str:
     return " ".join(capsys.readouterr().err.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["compare", "sweep", "estimate", "assess --set condition=slow"])
 def test_a_condition_that_sets_the_varied_key_is_an_error(command, case, capsys):
     assert invoke([*command.split(), case]) == ExitCode.REJECTED
@@ -84,6 +85,7 @@ def test_parents_and_children_overlap_but_siblings_do_not(condition, key, value)
         check_overlaps(scenario, {key: [value], "condition": ["c"]})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["assess --vary pangu.replicas=2,3", "assess --quick", "durability"])
 @pytest.mark.parametrize(
     ("line", "message"),
@@ -181,6 +183,7 @@ def test_a_setting_that_every_variant_replaces_is_reported(other, count):
     assert len(list(warn_of_replaced_overrides(scenario, ["pangu.replicas=4"], {"variant": ("a", "b")}))) == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_host", [False, True])
 def test_labels_are_no_formulas_but_powers_of_ten_are(has_host):
     from feitian_sim.report.figures.drawing.builder import FigureBuilder

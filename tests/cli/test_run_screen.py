@@ -166,6 +166,7 @@ def test_a_rate_is_blank_if_few_requests_are_expected(tmp_path: Path) -> None:
     assert "5.05 s 1 s 10 10 (100 %) - - - - r0/m0 crash" in lines
 
 
+@pytest.mark.slow
 def test_hundreds_of_faults_are_counted(tmp_path: Path) -> None:
     fault = "{kind: machine-crash, rate: 20/s, duration: 10ms, target: {machine: r0/m0}}"
     results = _run(tmp_path, f"{QUEUE}faults: [{fault}]")
@@ -239,6 +240,7 @@ operations:
     assert results.segments.empty
 
 
+@pytest.mark.slow
 def test_long_writes_are_not_reported_as_hung(tmp_path: Path) -> None:
     """Four streams write to disks of 150 MB/s, and each file needs 150 s."""
     results = _run(
@@ -264,6 +266,7 @@ def test_a_write_that_has_stopped_makes_no_progress(moved_bytes: list[int], spee
     assert measure_progress_bytes_per_s(tables, "idle") is None
 
 
+@pytest.mark.slow
 def test_segments_csv_has_every_run_and_is_verified(tmp_path: Path) -> None:
     results = _run(tmp_path, f"runs: 2{QUEUE}{CRASH}")
     segments = results.segments

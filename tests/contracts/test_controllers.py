@@ -41,6 +41,7 @@ def test_a_slow_balancer_moves_at_its_bandwidth(model: str, rate_mb: float) -> N
     assert 0.85 * bound <= result.metrics["pangu.balance_moved_bytes"] <= bound
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["best-fit", "worst-fit", "dot-product", "fragmentation", "random"])
 def test_the_order_of_a_host_list_does_not_change_the_packing(policy: str, tmp_path: Path) -> None:
     """The same hosts in reverse order are the same cluster, so every metric is equal."""

@@ -25,6 +25,7 @@ EXPLICIT = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "settings"), [*EXPLICIT, *BATCHED])
 def test_a_longer_run_has_the_same_rates_and_bottleneck(kind: str, settings: list[str], tmp_path: Path):
     row = MATRIX[kind]

@@ -27,6 +27,7 @@ def imports() -> list[tuple[str, str]]:
     ]
 
 
+@pytest.mark.slow
 def test_only_the_tables_import_a_tenant_service(imports: list[tuple[str, str]]) -> None:
     importers = {
         importer
@@ -36,6 +37,7 @@ def test_only_the_tables_import_a_tenant_service(imports: list[tuple[str, str]])
     assert importers - SERVICE_TABLES == SERVICE_EXCEPTIONS
 
 
+@pytest.mark.slow
 def test_experiments_has_no_cycle_of_imports(imports: list[tuple[str, str]]) -> None:
     edges = [(importer, imported) for importer, imported in imports if importer.startswith("experiments")]
     assert edges

@@ -131,6 +131,7 @@ def test_max_transfer_ratio_ends_a_migration_that_does_not_converge():
     assert [moved["rounds"] for moved in harness.facts("ecs.migrated")] == [2]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("timeout", "left"), [("15s", 1), ("25s", 0)])
 def test_no_migration_off_a_host_starts_after_evacuation_timeout(timeout: str, left: int):
     """Migrations start at 0, 10 and 20 s."""
@@ -153,6 +154,7 @@ def _rows(numbers: range, size_bytes: int) -> list[Write]:
     return [Write("put", b"%05d" % number, (("a", Blob(b"", size_bytes)),)) for number in numbers]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bits", "needless_share"), [(1, 0.632), (2, 0.393)])
 def test_bloom_bits_decides_how_many_reads_of_absent_rows_reach_pangu(bits: int, needless_share: float):
     """With one probe, a filter of b bits per row lets 1 - exp(-1 / b) of them through."""
@@ -182,6 +184,7 @@ def test_max_partitions_limits_splits_but_not_the_initial_partitions():
     assert [partitions and partitions.max for partitions in limits] == [3, 4]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("all_fields", "cells"), [("true", 10), ("false", 1)])
 def test_readallfields_decides_how_many_cells_a_read_returns(all_fields: str, cells: int):
     mix = f"readproportion: 1, updateproportion: 0, readallfields: {all_fields}"
@@ -191,6 +194,7 @@ def test_readallfields_decides_how_many_cells_a_read_returns(all_fields: str, ce
     assert [read.result.count("field") for read in reads] == [cells] * 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("threshold", "is_rewritten"), [("50%", False), ("90%", True)])
 def test_a_shared_file_is_rewritten_below_rewrite_threshold(threshold: str, is_rewritten: bool):
     """Three quarters of the objects stay."""

@@ -133,6 +133,7 @@ def list_notes(settings: list[str], values: dict[str, float]) -> list[str]:
     return [note.code for note in sort_diagnostics((*own, *diagnose_limitations(run, GENERAL)))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "settings", "values", "remedy"), CASES, ids=[case[0] for case in CASES])
 def test_a_limitation_is_noted_only_under_its_condition(
     name: str, settings: list[str], values: dict[str, float], remedy: str | dict[str, float]
@@ -160,6 +161,7 @@ def test_every_pattern_matches_a_value_and_every_note_fits_two_lines():
             assert select_names(ids, pattern), pattern
 
 
+@pytest.mark.slow
 def test_no_note_or_warning_states_an_error_as_if_it_were_bounded():
     size = re.compile(r"\d|fold|twice|up to|at most|within")
     assert [limitation.note for limitation in LIMITATIONS if size.search(limitation.note)] == []
@@ -248,6 +250,7 @@ def test_a_study_keeps_the_notes_of_its_variants(tmp_path: Path):
     assert any("mostly empty" in text and "pangu.time_at_risk_s" in names for text, names in results.notes.items())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("machine", "is_master"), [("r0/m0", True), ("r3/m1", False)])
 def test_the_missing_election_is_noted_only_if_the_machine_of_a_master_went_down(machine: str, is_master: bool):
     fault = f"faults=[{{kind: machine-crash, at: 1s, target: {{machine: {machine}}}}}]"
@@ -256,6 +259,7 @@ def test_the_missing_election_is_noted_only_if_the_machine_of_a_master_went_down
     assert ("batched-master" in [diagnostic.code for diagnostic in result.diagnostics]) == is_master
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize("lost", [1, 2])
 def test_both_models_note_several_missing_pieces_only_after_several_losses(model: str, lost: int):

@@ -39,6 +39,7 @@ def _requests(result: RunResult, load: str, kind: str) -> LoadRequests:
     return found
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "count"),
     [
@@ -63,7 +64,6 @@ def test_an_rpc_failure_that_hits_no_call_gets_one_warning(keys: str, count: int
         ("block-history", "files: 1, stop: 1s", "pangu.operation", ("pangu={}",)),
     ],
 )
-@pytest.mark.fast
 def test_without_faults_no_request_of_a_history_fails(kind: str, keys: str, fact: str, systems: tuple[str, ...]):
     result = _run(*systems, f"load=[{{kind: {kind}, {keys}}}]")
     ended = result.tables.columns(fact)
@@ -97,6 +97,7 @@ def test_the_end_of_a_load_is_no_outage(load: str, fact: str, fault: str):
     assert recovery.has_recovered
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("loads", "warned"),
     [
@@ -121,5 +122,6 @@ def test_check_says_that_its_faults_end_before_the_database_starts(tmp_path: Pat
     assert "warning: the faults do NOT test load rds-rows" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_run_warns_of_a_load_that_had_no_time_for_a_request():
     assert any("rds-rows completed nothing" in warning for warning in _run("duration=8.5s", text=_RDS).warnings)

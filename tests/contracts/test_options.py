@@ -189,6 +189,7 @@ def _ineffective(loaded: Loaded) -> list[str]:
 # Combinations within a scenario
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rule", "example"), list(zip(RULES, EXAMPLES, strict=True)), ids=[row[0] for row in EXAMPLES])
 def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
     key, *settings = example
@@ -307,6 +308,7 @@ def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_pa
     assert "lease=30s" in lease
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "is_warned"), [("cluster={machine: {cores: 8}}", True), ("cluster.machine.cores=8", False)]
 )
@@ -316,6 +318,7 @@ def test_a_sweep_warns_of_an_axis_that_a_larger_setting_fixes(queue, tmp_path, c
     assert ("the sweep does not vary cluster.machine.cores" in capsys.readouterr().err) == is_warned
 
 
+@pytest.mark.slow
 def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue, tmp_path, capsys):
     folders = []
     for seed in (1, 2):

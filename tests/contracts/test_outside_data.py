@@ -33,6 +33,7 @@ def test_there_is_no_default_data_folder():
     assert data_dirs(()) == ()
 
 
+@pytest.mark.slow
 def test_only_ci_names_its_data_folder():
     folders = (".ci", "docs", "feitian_sim", "notebooks", "results/reference", "scenarios", "tests")
     paths = [*REPOSITORY.iterdir(), *(path for folder in folders for path in (REPOSITORY / folder).rglob("*"))]
@@ -47,6 +48,7 @@ def test_the_manifest_has_every_file_that_examples_and_formats_name():
     assert [file for file in files if not where_to_get(file)] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "code", "name"),
     [

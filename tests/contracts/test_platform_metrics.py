@@ -62,6 +62,7 @@ def test_a_job_between_two_samples_counts_in_full(warmup: str) -> None:
     assert warmup != "0s" or 80 / 2880 < coarse["fuxi.cpu_used_ratio"] < 1.5 * 80 / 2880
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [

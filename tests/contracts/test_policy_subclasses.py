@@ -78,6 +78,7 @@ def observe(folder: Path, *settings: str) -> tuple[list[str], str | None]:
     return sorted(warning.message for warning in loaded.warnings), build(loaded).run().digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("key", "kind", "setting"), CASES)
 def test_an_empty_subclass_has_the_warnings_and_the_digest_of_its_parent(tmp_path, key, kind, setting):
     reference = write_subclass(tmp_path, TABLES[key][kind])

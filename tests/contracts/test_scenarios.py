@@ -95,7 +95,6 @@ def test_the_digest_file_has_exactly_the_shipped_scenarios():
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[pytest.mark.slow] * (name not in FAST)) for name in shipped()]
 )
-@pytest.mark.fast
 def test_the_short_variant_gives_the_recorded_digest_and_valid_metrics(name: str, tmp_path: Path):
     """The digest was recorded by another process, from the resolved text and without writing results."""
     checked = _check_or_skip(name, tmp_path, resamples=name not in _RESAMPLED_FOR_RELEASE)

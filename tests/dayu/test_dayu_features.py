@@ -46,6 +46,7 @@ def test_d1_the_database_says_where_each_role_runs_and_never_reads_back_into_the
     assert not slow.idle("pangu.chunkserver")
 
 
+@pytest.mark.slow
 def test_d2_node_daemons_upgrade_themselves_first_and_do_each_step_once() -> None:
     run = Run(_orders("{kind: upgrade, at: 5s, versions: {dayu: '1.1', nuwa: '1.1'}}"), Installed, BatchStarted)
     assert _places(run.facts(BatchStarted))[:3] == ["dayu.package", "dayu.node", "dayu.source"]
@@ -54,6 +55,7 @@ def test_d2_node_daemons_upgrade_themselves_first_and_do_each_step_once() -> Non
     assert set(run.versions("dayu.node").values()) == {"1.1"}
 
 
+@pytest.mark.slow
 def test_d3_a_release_says_what_it_needs_and_brings_parameters() -> None:
     run = Run(_orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}"), BatchStarted)
     modules = [role.partition(".")[0] for role in _places(run.facts(BatchStarted))]
@@ -76,7 +78,6 @@ def test_d4_the_platform_is_deployed_on_bare_machines() -> None:
     assert len(run.versions("pangu.chunkserver")) == 15
 
 
-@pytest.mark.fast
 def test_d4_machines_join_and_leave_and_nuwa_keeps_its_servers() -> None:
     more = """operations:
   - {kind: machine-add, at: 5s, target: {rack: r4}}
@@ -88,6 +89,7 @@ def test_d4_machines_join_and_leave_and_nuwa_keeps_its_servers() -> None:
     assert run.facts(MachineSwitchedOff, machine="r0/m1", reason="decommissioned")
 
 
+@pytest.mark.slow
 def test_d5_packages_spread_from_machine_to_machine() -> None:
     run = Run(_orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}"), PackageFetched)
     fetched = run.facts(PackageFetched, package="pangu-1.1")
@@ -95,6 +97,7 @@ def test_d5_packages_spread_from_machine_to_machine() -> None:
     assert sum(fact.peers_bytes for fact in fetched) > 0.7 * sum(fact.size_bytes for fact in fetched)
 
 
+@pytest.mark.slow
 def test_d6_a_machine_that_was_away_catches_up_when_it_returns() -> None:
     more = "faults: [{kind: machine-crash, at: 3s, duration: 150s, target: {machine: r3/m2}}]"
     order = _orders("{kind: upgrade, at: 5s, versions: {nuwa: '1.1', pangu: '1.1'}}")
@@ -105,6 +108,7 @@ def test_d6_a_machine_that_was_away_catches_up_when_it_returns() -> None:
     assert run.versions("pangu.chunkserver")["r3/m2"] == "1.1"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("on_alarm", "outcome"), [("rollback", "rolled-back"), ("stop", "stopped")])
 def test_d7_a_release_that_does_not_start_goes_back_or_no_further(on_alarm: str, outcome: str) -> None:
     order = _orders("{kind: upgrade, at: 5s, versions: {pangu: '1.2'}}")

@@ -76,6 +76,7 @@ def test_versions_are_compared_by_their_numbers():
     assert _plan(_package("nuwa", "1.10"), _package("pangu", needs={"nuwa": "1.9"}))
 
 
+@pytest.mark.slow
 @given(st.permutations("abcdef"), st.sets(st.tuples(st.integers(0, 5), st.integers(0, 5)), max_size=12))
 def test_whatever_the_needs_all_modules_come_after_theirs(modules: list[str], pairs: set[tuple[int, int]]):
     # An arrow always leads from a later letter to an earlier one, so there is no circle.
@@ -104,6 +105,7 @@ def test_an_outage_can_be_allowed():
     ]
 
 
+@pytest.mark.slow
 @given(st.integers(3, 9), st.integers(1, 4))
 def test_no_batch_of_a_group_leaves_less_than_a_majority(servers: int, at_once: int):
     role = Role("nuwa.server", MACHINES[:servers], is_group=True)

@@ -155,6 +155,7 @@ def _empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(click, "launch", lambda *_, **__: 0)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_empty_folder")
 @pytest.mark.parametrize("page", pages(), ids=page_id)
 def test_examples_parse_and_lint(page: Path) -> None:

@@ -39,6 +39,7 @@ def source() -> str:
     return "\n".join(path.read_text(encoding="utf-8") for path in files)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 def test_cited_code_exists(page: Path) -> None:
     cited = CITATION.findall(page.read_text(encoding="utf-8"))
@@ -52,6 +53,7 @@ def test_the_layout_lists_every_package() -> None:
     assert [name for name in packages if f"`{name}/`" not in text] == []
 
 
+@pytest.mark.slow
 def test_cited_design_rules_exist(source: str) -> None:
     rules = re.findall(r"^### (\d+)\. ", (EXPLANATION / "architecture.md").read_text(encoding="utf-8"), re.MULTILINE)
     cited = set(re.findall(r"[Dd]esign rule (\d+)", source))
@@ -60,6 +62,7 @@ def test_cited_design_rules_exist(source: str) -> None:
     assert re.findall(r"\bDESIGN\b.*|design, rule.*", source) == [], 'cite "design rule N" of architecture.md'
 
 
+@pytest.mark.slow
 def test_cited_requirements_are_listed(source: str) -> None:
     pages = "\n".join(page.read_text(encoding="utf-8") for page in PAGES)
     listed = set(re.findall(r"^\| ([A-Z]\d+) \|", pages, re.MULTILINE))

@@ -68,7 +68,6 @@ def find_broken_links(root: Path, tracked: Collection[str]) -> Iterator[tuple[st
                 yield name, link
 
 
-@pytest.mark.fast
 @pytest.mark.skipif(not (REPOSITORY / ".git").exists(), reason="needs a git checkout")
 def test_every_relative_link_leads_to_a_tracked_file() -> None:
     listing = subprocess.check_output(["git", "ls-files", "-z"], cwd=REPOSITORY, encoding="utf-8")

@@ -98,6 +98,7 @@ load: [{kind: read, read_size: 10MB, arrival: {kind: constant, rate: 4/s}}]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("overrides", "key", "low", "high"),
     [
@@ -146,6 +147,7 @@ load:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("overrides", "percent"),
     [
@@ -162,6 +164,7 @@ def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tupl
     assert (found.key, round(100 * found.share)) == ("load.rpc.service", percent)
 
 
+@pytest.mark.slow
 def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> None:
     """A read holds the only thread for as long as it uses any of the four disks."""
     reads = ("duration=10s", "cluster.machine.disks=4", "load[0].read_size=1MB", "load[0].arrival.rate=40/s")

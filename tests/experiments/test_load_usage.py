@@ -42,6 +42,7 @@ def test_an_ssd_at_a_ninth_of_its_rate_is_not_the_limit(model):
     assert result.metrics["hardware.busiest_disk_ratio"] == pytest.approx(0.111, abs=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [

@@ -224,6 +224,7 @@ def test_a_repair_without_a_target_does_not_end(model):
     assert find(result, "pangu", "repair") == [(dead_s, inf)]
 
 
+@pytest.mark.slow
 @MODELS
 def test_no_repair_waits_for_lost_chunks(model):
     disks = "[r0/m1/d1, r1/m1/d1, r2/m1/d1, r3/m0/d1, r3/m1/d1]"
@@ -244,6 +245,7 @@ def test_a_drain_is_a_trigger_and_a_period(model):
     assert end_s - start_s == pytest.approx(result.metrics["pangu.drain_s.max"])
 
 
+@pytest.mark.slow
 @MODELS
 @pytest.mark.parametrize("warmup", ["warmup=0s", "warmup=70s"])
 def test_the_latency_under_repair_is_that_of_the_segments(model, warmup):
@@ -263,6 +265,7 @@ def test_the_latency_under_repair_is_that_of_the_segments(model, warmup):
     assert stats.p99_s < measure(requests, timeline.segments, [[1]])[0].p99_s / 2
 
 
+@pytest.mark.slow
 def test_two_failovers_of_a_database_are_two_periods():
     result = run(FAILOVERS)
     assert [start_s for start_s, _ in find(result, "rds", "no primary")] == [20, 55]
@@ -271,6 +274,7 @@ def test_two_failovers_of_a_database_are_two_periods():
     assert min(period.start_s for period in build_timeline(result.tables).periods) == 20
 
 
+@pytest.mark.slow
 def test_partitions_are_unloaded_for_as_long_as_their_longest_pause():
     result = run(
         STORAGE,

@@ -18,6 +18,7 @@ faults: [{kind: machine-crash, at: 25s, target: TARGET}]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_the_machine_of_a_worker_is_hit(seed: int):
     """Two of twelve machines serve a partition. Without one of them, half of the reads wait for a lease of seconds."""
@@ -25,6 +26,7 @@ def test_the_machine_of_a_worker_is_hit(seed: int):
     assert build(load_text(text)).run().metrics["ots.read_latency_s.p95"] > 2
 
 
+@pytest.mark.slow
 def test_an_unknown_application_is_reported():
     result = build(load_text(CASE.replace("TARGET", "{application: tables, mode: one}"))).run()
     assert result.metrics["faults.no_effect_count"] == 1

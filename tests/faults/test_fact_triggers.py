@@ -109,6 +109,7 @@ def _calls(faults: str) -> list[tuple[float, str]]:
 _FAILING = "{kind: rpc-failure, at: 0s, duration: 600ms, target: {role: nuwa.server, mode: all}, message: nuwa.Write, %s}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("keys", "runs", "errors"),
     [
@@ -187,6 +188,7 @@ def generator() -> TrialGenerator:
     return TrialGenerator(load(_NUWA))
 
 
+@pytest.mark.slow
 def test_the_census_knows_who_emits_and_what_follows_faults(generator: TrialGenerator):
     found = {seen.name: seen for seen in generator.trigger_kinds.occurrences if seen.key == "fact"}
     assert (found["replog.accepted"].role, found["replog.accepted"].follows_faults) == ("nuwa.server", False)
@@ -194,6 +196,7 @@ def test_the_census_knows_who_emits_and_what_follows_faults(generator: TrialGene
     assert found["nuwa.server_replaced"].count == 0
 
 
+@pytest.mark.slow
 def test_drawn_triggers_end_with_the_first_phase_and_prefer_what_is_rare(generator: TrialGenerator):
     two = Occurrence("fact", "a.rare", 1), Occurrence("fact", "a.frequent", 1000)
     kinds, stream = replace(generator.trigger_kinds, occurrences=two), Stream(1)
@@ -204,6 +207,7 @@ def test_drawn_triggers_end_with_the_first_phase_and_prefer_what_is_rare(generat
     assert 470 < sum(fault.when.name == "a.rare" for fault in faults) < 530
 
 
+@pytest.mark.slow
 def test_chains_await_recovery_only_with_outages_that_follow_each_other(generator: TrialGenerator):
     seen = (
         Occurrence("fact", "a.step", 100, in_focus=True),

@@ -132,6 +132,7 @@ def test_what_is_taken_back_ends_within_the_grace(obeys: bool):
     cell.core.context.scheduler.check()
 
 
+@pytest.mark.slow
 def test_a_worker_waits_for_its_package_which_its_machine_downloads_once():
     cell = Cell(
         fuxi="{packages: {w: {size: 100MB}}}",
@@ -260,6 +261,7 @@ def test_machines_that_download_at_once_share_all_servers_of_a_package():
     assert max(took_s) < in_step_s / 2
 
 
+@pytest.mark.slow
 def test_an_overloaded_master_comes_out_of_it():
     """Forty ask at once for what takes 1 s each, and again every 6 s: a master that did all of it would never be done."""
     cell = Cell(fuxi="{decision: 1s, concurrent_decisions: 1}", cores=16)

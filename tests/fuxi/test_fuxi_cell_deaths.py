@@ -113,6 +113,7 @@ def test_a_tubo_that_is_started_again_adopts_its_workers():
     cell.assert_books_agree()
 
 
+@pytest.mark.slow
 def test_what_is_ordered_while_a_tubos_hello_is_on_its_way_is_not_undone_by_it(monkeypatch: pytest.MonkeyPatch):
     """The Hello says nothing of it: taken for the truth, each master would be started twice, and allowances be lost."""
     cell, machine = at_work()

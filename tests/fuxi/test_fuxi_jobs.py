@@ -224,6 +224,7 @@ load:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("reads", "read_bytes"), [("", 1_290_000_000), (", reads: nothing", 0)])
 def test_jobs_of_swim_read_the_dataset_with_locality(tmp_path: Path, reads: str, read_bytes: int) -> None:
     """As many bytes as the trace says, most of them on machines that have them."""

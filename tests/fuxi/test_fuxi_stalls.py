@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+import pytest
 
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.fuxi.stalls import stalled
@@ -37,6 +38,7 @@ def scenario(master: float, load: str, instances: int = 1, fuxi: str = "") -> st
     return CELL.format(master=master, load=load, instances=instances, fuxi=fuxi)
 
 
+@pytest.mark.slow
 def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> None:
     """Four have a master and no worker, two have no master: said in words, in the summary and in the manifest."""
     path = tmp_path / "stuck.yaml"
@@ -54,6 +56,7 @@ def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> Non
     assert StudyFolder(done.directory).warnings == list(done.warnings)
 
 
+@pytest.mark.slow
 def test_jobs_that_queue_behind_others_are_not_stalled() -> None:
     """Thirty jobs of three minutes of work on four cores: most of them wait for all of the run."""
     ran = build(load_text(scenario(0.01, "clients: 30", instances=9).replace("cpu: 1,", "cpu: 0.9,"))).run()
@@ -61,6 +64,7 @@ def test_jobs_that_queue_behind_others_are_not_stalled() -> None:
     assert ran.warnings == ()
 
 
+@pytest.mark.slow
 def test_a_group_that_may_have_nothing_is_stalled_while_others_work() -> None:
     """What is in its way stays there whoever ends."""
     groups = ", schedule: {groups: [{name: all, users: [ann]}, {name: none, maximum: 0%}]}"

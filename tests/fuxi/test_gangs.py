@@ -70,6 +70,7 @@ def test_backfilling_in_cycles_equals_that_of_a_brute_force_scheduler(backfill, 
     assert {job.number: starts[f"t.job-{job.number}"] for job in jobs} == expected
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("keys", [{}, {"gang": True, "requested_time": "100s"}])
 def test_only_a_job_that_overtakes_waits_for_the_cycle(model, keys, tmp_path):
@@ -94,6 +95,7 @@ def test_jobs_of_an_swf_trace_are_rigid(model, tmp_path):
     )
 
 
+@pytest.mark.slow
 @both_models
 def test_jobs_that_are_submitted_together_keep_the_order_of_their_trace(model, tmp_path):
     result = simulate(
@@ -127,6 +129,7 @@ def test_queued_jobs_leave_room_for_workers(model, tmp_path):
     assert not result.warnings
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [pytest.param("explicit", marks=pytest.mark.slow), "batched"])
 @pytest.mark.parametrize(("backfill", "low_s", "high_s"), [("greedy", 1330, 1470), ("easy", 30, 90)])
 def test_a_reservation_keeps_a_large_request_from_starving(model, backfill, low_s, high_s, tmp_path):
@@ -150,6 +153,7 @@ def test_small_workers_do_not_starve_a_gang(model, tmp_path):
     assert "gang.j-0" not in completions_s(simulate(path, model, masters, "fuxi.schedule.backfill=greedy"))
 
 
+@pytest.mark.slow
 @both_models
 def test_a_limit_on_masters_that_keeps_cores_idle_gets_a_warning(model, tmp_path):
     """A tenth of 32 cores holds 6 masters, so 12 jobs of one core run in two rounds."""
@@ -200,6 +204,7 @@ def test_a_gang_that_would_not_fit_anyway_preempts_nothing(model, tmp_path):
     assert starts_s(result)["high.j-0"] == pytest.approx(307.3, abs=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("restarts_job_master", [False, True])
 def test_a_new_master_keeps_the_order_and_the_reservation(restarts_job_master, tmp_path):
     """After the failover, job 3 would fit but end after the shadow time of job 2; job 4 ends before it."""
@@ -225,6 +230,7 @@ def test_a_gang_that_is_larger_than_the_cluster_is_rejected(tmp_path):
         load(write(tmp_path, [job("g", "0s", {"t": task(9, "1s", 3, gang=True)})]))
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("fairness", "order"), [("fifo", "abc"), ("shortest-work", "cba"), ("critical-path", "bac")])
 def test_policies_see_the_remaining_work_and_the_graph(model, fairness, order, tmp_path):

@@ -14,6 +14,9 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.fuxi.runs import MODELS, completions_s, task
 
+pytestmark = pytest.mark.slow
+
+
 #: The default of ``fuxi.tubo.process_start``.
 WORKER_START_S = 0.5
 #: The default of ``fuxi.heartbeat.scan``.

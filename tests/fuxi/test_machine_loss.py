@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.scenario import build, load_text
 
 LOST_TWICE = """
@@ -67,6 +69,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 def test_a_worker_that_a_restarted_application_master_never_saw_does_not_block_its_replacement():
     """Its machine reports to the new FuxiMaster only after the application's new master has registered."""
     tables = build(load_text(BACK_AFTER_TWO_FAILOVERS)).run().tables

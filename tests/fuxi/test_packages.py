@@ -12,6 +12,9 @@ from feitian_sim.pangu.facts.core import Operation
 from feitian_sim.pangu.wiring import PanguCell
 from tests.support.fuxi.cell_with_apps import Cell, Sweep
 
+pytestmark = pytest.mark.slow
+
+
 SIZE_BYTES = 640 * 10**6
 #: One whole machine each, for so long that each machine gets one.
 EVERYWHERE: dict[str, Any] = {"piece_ns": 200 * 10**9, "vector": (8000, 1 << 30, 0), "package": "w"}
@@ -35,7 +38,6 @@ def took_s(cell: Cell) -> list[float]:
     return [item.took_ns / 1e9 for item in cell.of(PackageFetched)]
 
 
-@pytest.mark.slow
 def test_how_long_a_package_takes_hardly_depends_on_how_many_want_it():
     few, many = spreading(12), spreading(36)
     for cell in (few, many):
@@ -46,7 +48,6 @@ def test_how_long_a_package_takes_hardly_depends_on_how_many_want_it():
     assert max(took_s(many)) < 1.3 * max(took_s(few))
 
 
-@pytest.mark.slow
 def test_without_peers_three_servers_serve_all():
     """The closed form: each byte of a chunk is read at one of three disks."""
     for peers, bound in (("false", max), ("true", min)):
@@ -58,7 +59,6 @@ def test_without_peers_three_servers_serve_all():
         assert bound(slowest_s, 0.99 * at_three_s) == slowest_s
 
 
-@pytest.mark.slow
 def test_nearly_all_comes_from_peers_and_each_piece_is_read_from_pangu_few_times():
     cell = spreading(30)
     cell.run(90)
@@ -69,7 +69,6 @@ def test_nearly_all_comes_from_peers_and_each_piece_is_read_from_pangu_few_times
     assert sum(item.peers_bytes for item in fetched) > 0.8 * 29 * SIZE_BYTES
 
 
-@pytest.mark.slow
 def test_what_has_come_is_unpacked_before_the_worker_starts():
     """As fast as one core unpacks or one disk writes, whichever is slower."""
     for rate, bound in (("100MB/s", 100e6), ("900MB/s", 150e6)):
@@ -80,7 +79,6 @@ def test_what_has_come_is_unpacked_before_the_worker_starts():
         assert unpacked_s == pytest.approx([2 * SIZE_BYTES / bound] * 11, rel=0.02)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("role", ["tracker", "source", "both"])
 def test_whoever_dies_all_others_get_it(role: str):
     cell = spreading(15)
@@ -119,7 +117,6 @@ def test_a_tubo_that_is_started_again_fetches_only_what_is_missing():
     assert fetched.peers_bytes <= (40 - there) * 16 * 10**6
 
 
-@pytest.mark.slow
 def test_a_disk_that_fails_meanwhile_is_no_launch():
     cell = spreading(12)
     cell.run(34)
@@ -133,7 +130,6 @@ def test_a_disk_that_fails_meanwhile_is_no_launch():
     assert gone
 
 
-@pytest.mark.slow
 def test_a_file_that_was_put_again_is_another_package():
     """As many pieces make a package as it has now, whatever its tracker has seen."""
     cell = spreading(12)
@@ -154,7 +150,6 @@ def test_a_file_that_was_put_again_is_another_package():
     assert cell.all_committed("many", 80)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("lost", ["and is replaced", "by a wipe"])
 def test_what_a_disk_has_lost_is_fetched_again(lost: str):
     """The machine knows nothing of it, but for what it finds on the disk when the next worker needs it."""
@@ -178,7 +173,6 @@ def test_what_a_disk_has_lost_is_fetched_again(lost: str):
     assert len([item for item in cell.of(PackageFetched) if item.machine == host.machine.name]) == 2
 
 
-@pytest.mark.slow
 def test_what_comes_onto_a_disk_that_is_lost_and_replaced_meanwhile_does_not_count():
     cell = spreading(12)
     cell.run(33)

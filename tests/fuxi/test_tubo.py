@@ -365,6 +365,7 @@ EVENTS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(EVENTS, max_size=40))
 def test_the_accounts_agree_with_the_fuxi_masters_under_any_order_of_events(events: list[tuple[str, int]]):
     machine = Machine()

@@ -135,6 +135,7 @@ def test_messages_and_flows_pay_the_latency_and_bandwidth_between_their_zones(tm
     assert ends == pytest.approx([2 * SECOND + MILLISECOND + near_ns] * 2, abs=10)
 
 
+@pytest.mark.slow
 def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tmp_path):
     rest = "pangu: {dataset: {bytes: 128MiB, file_size: 64MiB}, heartbeat: {timeout: 10s}, repair: {delay: 0s}}\n"
     rest += "faults: [{kind: machine-loss, at: 5s, target: {machine: h1}}]"
@@ -150,6 +151,7 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
     assert re.search(r"Links between zones .*100 %.*cluster.zones.bandwidth", str(results))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "pangu",
     ["{}", "{placement: random}", pytest.param("{model: batched}", marks=pytest.mark.slow), "{redundancy: rs-2-1}"],

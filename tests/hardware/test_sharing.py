@@ -134,6 +134,7 @@ def test_without_classes_each_wait_is_that_of_one_queue(sim: Simulation, mean_ms
     assert waits_of_reads(disk, arrivals_ns) == pytest.approx(first_come_first_served(arrivals_ns, 3), abs=1000)
 
 
+@pytest.mark.slow
 def test_mean_wait_is_that_of_the_first_class_of_a_priority_queue(sim: Simulation) -> None:
     """Cobham, Operations Research 1954: W = sum of use * residual service, over 1 - use of the first class."""
     disk = datacenter(sim, HEADLESS, online=1000).disk("r0/m0/d0")
@@ -144,6 +145,7 @@ def test_mean_wait_is_that_of_the_first_class_of_a_priority_queue(sim: Simulatio
     assert np.mean(waits) == pytest.approx(expected_ns, rel=0.05)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("normal", "online"), [(1, 1), (1, 3), (4, 8)])
 def test_a_busy_disk_is_divided_by_weights(sim: Simulation, normal: float, online: float) -> None:
     disk = datacenter(sim, normal=normal, online=online).disk("r0/m0/d0")
@@ -294,6 +296,7 @@ def test_a_transfer_smaller_than_a_piece_holds_a_nic_only_until_it_ends(sim: Sim
     assert arrivals == [pytest.approx(80 * MICROSECOND + network.message_latency_ns(source, other, 100), abs=1000)]
 
 
+@pytest.mark.slow
 def test_a_transfer_between_two_busy_disks_gets_the_share_of_its_class(sim: Simulation) -> None:
     """Each disk owes it 4 / (4 + 8) of its time, and a piece takes 4 + 10 ms: 500 pieces take 21 s, as on one disk."""
     source, target = (machine.disks[0] for machine in datacenter(sim).machines[:2])

@@ -83,6 +83,7 @@ def test_every_key_of_a_machine_is_tried():
     assert {key.partition(".")[0] for key in CHANGES} == set(MachineConfig.model_fields)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", CHANGES)
 def test_a_varied_key_wins_over_its_column(tmp_path: Path, key: str):
     base = write_base(tmp_path)

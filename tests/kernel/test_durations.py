@@ -41,6 +41,7 @@ def test_what_was_to_end_makes_lower_bounds_of_what_it_could_raise():
     assert upper_bound(found.mean()) == math.inf
 
 
+@pytest.mark.slow
 @given(TIMES, TIMES, st.sampled_from([0.0, 0.5, 0.95, 1.0]))
 def test_no_end_that_is_still_to_come_leaves_the_bounds(ended: np.ndarray, still: np.ndarray, share: float):
     if not len(ended) + len(still):

@@ -117,6 +117,7 @@ def test_a_delayed_answer_is_reset_when_the_process_dies() -> None:
     assert server.served == 1
 
 
+@pytest.mark.slow
 def test_a_canary_of_5_percent_that_fails_20_percent_fails_1_percent_of_all_calls() -> None:
     """The example of the SRE Workbook (2018), chapter 16: 20 % of requests fail on the new version, 5 % run it."""
     harness = Harness(processes=21)

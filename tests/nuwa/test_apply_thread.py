@@ -17,6 +17,7 @@ load: [{kind: nuwa, clients: 6, ratios: {put: 1}}]
 """
 
 
+@pytest.mark.slow
 def test_writes_are_limited_by_one_thread():
     metrics = build(load_text(BUSY_WRITERS)).run().metrics
     assert metrics["nuwa.writes_per_s"] == pytest.approx(200, rel=0.03)

@@ -39,6 +39,7 @@ def _continues(harness: Harness) -> None:
     assert all(server.alive for server in harness.cell.servers)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("operation", "arguments", "error"),
     [
@@ -71,6 +72,7 @@ def test_a_bad_write_is_rejected_with_its_error_and_counted(operation: str, argu
     _continues(harness)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fresh", [False, True])
 @pytest.mark.parametrize(
     ("kind", "path", "error"),

@@ -30,6 +30,7 @@ def test_a_client_reads_its_own_writes_on_any_server(first: int) -> None:
         assert harness.do(client.read, "get", f"/{number}").value == b"x"
 
 
+@pytest.mark.slow
 def test_n1_nothing_acknowledged_is_lost_when_the_leader_dies_and_writes_continue_soon() -> None:
     harness = Harness()
     client = harness.client(first=2)

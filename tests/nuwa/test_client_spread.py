@@ -59,6 +59,7 @@ def kill(role: str, at_s: float, down_s: float) -> str:
     return f"{{kind: process-kill, at: {at_s}s, restart_after: {down_s}s, target: {{{role}: nuwa.server}}}}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.release) for seed in range(2, 20))])
 def test_the_offered_rate_is_back_within_30_s_of_any_restart(seed: int) -> None:
     random = Random(seed)
@@ -77,6 +78,7 @@ def test_the_offered_rate_is_back_within_30_s_of_any_restart(seed: int) -> None:
     assert tail.longest_s < 1
 
 
+@pytest.mark.slow
 def test_one_lost_server_does_not_overload_a_successor() -> None:
     # Four servers of 100 requests a second are 75 % busy. One that took all clients of the fifth would get 120.
     load = "ratios: {get: 1}, sessions: 200, arrival: {kind: poisson, rate: 300/s}"
@@ -85,6 +87,7 @@ def test_one_lost_server_does_not_overload_a_successor() -> None:
     assert tail.longest_s < 0.2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ratios", ["{get: 0.7, put: 0.3}", "{get: 1}"])
 def test_successive_kills_do_not_gather_the_clients(ratios: str) -> None:
     # Each server answers 50 requests a second, and four outlive the last kill.

@@ -33,6 +33,7 @@ def test_only_a_closed_connection_skips_the_timeout(detects_exit: bool, fault: s
     assert low_s < metrics["replog.leaderless_s.max"] < high_s
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_us", range(20_000, 20_400, 100))
 def test_the_last_messages_of_a_busy_leader_do_not_delay_the_election(at_us: int):
     writes = "load=[{kind: nuwa, ratios: {put: 1}, clients: 12, files: 1, start: 18ms, stop: 21ms}]"

@@ -93,6 +93,7 @@ def test_n6_who_waits_no_longer_is_passed_over() -> None:
     assert contest.holders() == ["a", "c"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_ns", range(0, 20 * MILLISECOND, MILLISECOND // 5))
 def test_n6_who_lets_go_at_whatever_moment_of_acquiring_keeps_nothing(after_ns: int) -> None:
     contest = Contest()
@@ -123,6 +124,7 @@ CUTS = [(("r0/m2",), 0), (("r0/m2",), 2), (("r0/m2", "r2/m1"), 2), (("r0/m2", "r
 CUTS += [(("r0/m2", "r0/m1", "r1/m1"), 0), (("r0/m2", "r0/m1", "r1/m1"), 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("elide", [True, False])
 @pytest.mark.parametrize(("machines", "first"), CUTS)
 @pytest.mark.parametrize("kind", [Lock, Candidate])

@@ -23,6 +23,7 @@ def silence_ns(leader_rate_ppb: int) -> int:
     return round(expired_s * 1e9) - contact_ns
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rate_ppb", [TRUE_RATE_PPB - 3 * TENTH, TRUE_RATE_PPB, TRUE_RATE_PPB + 3 * TENTH])
 def test_a_session_ends_after_its_time_by_the_leaders_clock(rate_ppb: int) -> None:
     expected_ns = 3 * SECOND * TRUE_RATE_PPB // rate_ppb

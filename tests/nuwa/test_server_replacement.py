@@ -50,6 +50,7 @@ def replace_in_turn(
     return done
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leaving", range(3))
 def test_a_client_writes_on_while_a_server_is_replaced(leaving: int) -> None:
     """The first server leads; then the pause is that of an election. The client is connected to the one that leaves."""

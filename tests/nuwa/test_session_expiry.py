@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -11,6 +12,7 @@ SESSION = st.integers(0, 5)
 STEP = st.tuples(st.sampled_from(["opened", "ended", "heard", "elided", "pinging"]), SESSION, st.integers(0, 9))
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(st.lists(STEP, max_size=40))
 def test_sessions_expire_as_by_a_search_through_all(steps):

@@ -276,6 +276,7 @@ def test_a_deletion_that_the_next_server_knows_from_a_snapshot_only_is_reported(
     assert fired == ["/w"]
 
 
+@pytest.mark.slow
 def test_a_server_that_is_receiving_a_snapshot_sends_new_clients_elsewhere() -> None:
     harness = Harness(session="60s", log={"snapshot_every": 10, "catch_up_bytes": "1KiB"})
     writer = harness.client("r0/m2", first=0)

@@ -232,6 +232,7 @@ class Once(Rebalancer):
 """
 
 
+@pytest.mark.slow
 def test_p6_a_rebalancer_of_one_s_own(tmp_path: Path) -> None:
     (tmp_path / "mine.py").write_text(OWN)
     text = GROWTH.replace("REBALANCE", "{kind: 'mine.py:Once', chunk: 7}").partition("operations:")[0]

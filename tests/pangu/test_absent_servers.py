@@ -42,18 +42,21 @@ def run_absence(model: str, scheme: str, *, delay: str, fault: str = "process-ki
     )
 
 
+@pytest.mark.slow
 def test_a_returned_server_is_not_filled_again(model: str):
     metrics = run("ceph-returned-osd-is-copied-again", model, "pangu.dataset.bytes=30MiB")
     assert metrics["pangu.repaired_bytes"] > 0
     assert metrics["pangu.moved_bytes"] == 0
 
 
+@pytest.mark.slow
 def test_writes_are_degraded_until_the_server_is_out(model: str):
     metrics = run(WRITES, model, NO_MAP_CHANGES)
     assert metrics["pangu.repaired_bytes"] == pytest.approx(3 / 5 * 210e6, rel=0.15)
     assert 600 < metrics["pangu.time_at_risk_s"] < 620
 
 
+@pytest.mark.slow
 @SCHEMES
 @pytest.mark.parametrize("fault", ["process-kill", "machine-crash"])
 def test_a_server_that_was_down_gets_the_missed_writes_at_once(model: str, scheme: str, piece_bytes: float, fault: str):
@@ -63,6 +66,7 @@ def test_a_server_that_was_down_gets_the_missed_writes_at_once(model: str, schem
     assert metrics["pangu.time_at_risk_s"] < 50
 
 
+@pytest.mark.slow
 @SCHEMES
 def test_a_server_that_was_out_gets_only_the_missed_writes(model: str, scheme: str, piece_bytes: float):
     metrics = run_absence(model, scheme, delay="5s")
@@ -70,6 +74,7 @@ def test_a_server_that_was_out_gets_only_the_missed_writes(model: str, scheme: s
     assert metrics["pangu.moved_bytes"] == pytest.approx(12 * piece_bytes, rel=0.02)
 
 
+@pytest.mark.slow
 def test_writes_to_a_group_that_waits_for_its_backfill_are_copied_too(model: str):
     """The writes come after the server is out. One group is copied at a time, and 3/5 of the groups wait."""
     settings = (

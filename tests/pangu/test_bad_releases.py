@@ -28,6 +28,7 @@ def totals(harness: CellHarness) -> dict[str, int]:
     return row
 
 
+@pytest.mark.slow
 def test_p11_bytes_that_a_bad_chunk_server_damages_are_read_from_another():
     """The client's checksum finds them. One server of ten damages 20 % of what it sends."""
     harness = CellHarness(dataset={"bytes": "8GB", "file_size": "64MiB"})
@@ -48,6 +49,7 @@ def test_p11_bytes_that_a_bad_chunk_server_damages_are_read_from_another():
     assert all(len(harness.holders(chunk)) == 3 for chunk in chunks)
 
 
+@pytest.mark.slow
 def test_masters_that_fail_a_share_of_their_calls_are_retried():
     harness = CellHarness()
     for server in harness.cell.masters.servers:

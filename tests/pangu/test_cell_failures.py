@@ -27,6 +27,7 @@ def test_p3_a_dead_server_is_found_and_its_replicas_restored_elsewhere():
         assert len({harness.machine(server).rack for server in holders}) == 3
 
 
+@pytest.mark.slow
 def test_p3_a_machine_without_a_working_disk_gets_no_replicas_until_it_has_a_new_one():
     """It is the emptiest of all, and so the first choice of every repair."""
     harness = CellHarness(dataset=DATASET, disks=1)
@@ -86,6 +87,7 @@ def test_a_lost_disk_is_repaired_without_waiting_for_silence():
     assert not harness.table("pangu.server_dead")
 
 
+@pytest.mark.slow
 def test_what_is_gone_for_good_is_called_lost_and_what_may_return_is_not():
     # One master, on a machine that stays.
     harness = CellHarness(dataset=DATASET, masters=1)
@@ -127,6 +129,7 @@ def test_a_chunk_without_any_replica_is_lost():
     assert sorted(row["chunk"] for row in harness.table("pangu.chunk_lost")) == only_elsewhere
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("masters", [1, 3])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_a_master_that_dies_under_load_forgets_nothing_that_it_acknowledged(seed, masters):

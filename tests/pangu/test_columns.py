@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -13,6 +14,7 @@ GROW = st.tuples(st.just("grow"), st.just(0), st.just(0))
 STEP = st.one_of(st.tuples(st.just("write"), st.integers(0, 99), VALUE), GROW)
 
 
+@pytest.mark.slow
 @settings(max_examples=80, deadline=None)
 @given(st.lists(VALUE, min_size=1, max_size=20), st.lists(STEP, max_size=12))
 def test_a_compact_column_holds_what_a_plain_one_does(values, steps):

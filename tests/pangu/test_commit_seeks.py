@@ -49,18 +49,21 @@ def measure_writes(model: str, clients: int, *settings: str) -> dict[str, float]
     return measure(model, "duration=2s", "cluster.racks=3", "pangu.dataset={bytes: 1MiB}", writers, *settings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("settings", "seeks"), [((), 3), (CODED, 3), ((SOLID_STATE,), 1)])
 def test_a_write_waits_for_its_commit(model: str, settings: tuple[str, ...], seeks: int):
     metrics = measure_writes(model, 1, *settings)
     assert metrics["pangu.write_latency_s.p50"] == pytest.approx(seeks * SEEK_S, abs=SEEK_S / 3)
 
 
+@pytest.mark.slow
 def test_concurrent_writes_share_commits(model: str):
     """BlueStore made 0.6 to 2 seeks for each write of 16 clients, and 3 for each write of one."""
     seeks = measure_writes(model, 16)["pangu.write_latency_s.p50"] / 16 / SEEK_S
     assert 1 < seeks < 1.6
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "copy_s"),
     [
@@ -78,6 +81,7 @@ def test_a_repair_commits_each_object_after_its_transfer(model: str, settings: t
     assert measured_s == pytest.approx(copy_s, rel=0.05, abs=SEEK_S / 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("settings", "piece_mib"), [((), 16), (CODED, 8)])
 def test_a_move_commits_each_object(model: str, settings: tuple[str, ...], piece_mib: int):
     metrics = measure(model, DATASET, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m0}}]", *settings)

@@ -48,6 +48,7 @@ def test_a_drain_reads_all_disks_at_once(model):
     assert run(DRAIN, model, *settings).metrics["pangu.drain_s.max"] == pytest.approx(expected_s, rel=0.05)
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(
     ("setting", "key"),
@@ -66,6 +67,7 @@ def test_the_limit_of_a_drain_is_named(model, setting, key):
     assert key in list_shown_keys(result, "drain")
 
 
+@pytest.mark.slow
 @both_models
 def test_a_drain_reads_within_the_zone_while_it_can(model):
     zones = ("cluster.zones=3", "pangu.redundancy=replicas-3", "pangu.drain.per_cluster=1")
@@ -73,6 +75,7 @@ def test_a_drain_reads_within_the_zone_while_it_can(model):
     assert metrics["hardware.cross_zone_bytes"] < 0.01 * metrics["pangu.moved_bytes"]
 
 
+@pytest.mark.slow
 @both_models
 def test_a_drain_keeps_the_other_servers_even(model):
     cluster = "cluster={_replace: true, racks: 10, machines_per_rack: 1, machine: {disks: 1, disk: {capacity: 60GB}}}"
@@ -80,6 +83,7 @@ def test_a_drain_keeps_the_other_servers_even(model):
     assert metrics["pangu.used_max_ratio"] == pytest.approx(160 * 5 / 3 / (9 * 60), abs=0.03)
 
 
+@pytest.mark.slow
 @both_models
 def test_rebalancing_coded_data_keeps_the_slots_of_a_new_server_busy(model):
     cluster = "cluster={_replace: true, racks: 4, machines_per_rack: 3, machine: {disks: 1, disk: {capacity: 16GiB}}}"
@@ -90,6 +94,7 @@ def test_rebalancing_coded_data_keeps_the_slots_of_a_new_server_busy(model):
     assert metrics["pangu.balancing_s"] == pytest.approx(expected_s, rel=0.1)
 
 
+@pytest.mark.slow
 @both_models
 def test_a_rebuild_takes_one_slot_of_a_server_that_holds_several_sources(model):
     settings = (
@@ -129,6 +134,7 @@ def test_long_lists_of_legs_stay_sorted_while_legs_end_and_change_links():
         assert listed == sorted(active, key=lambda number: legs[number].virtual_end_bytes)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("members", [1, 4])
 def test_legs_end_as_in_a_stepped_processor_sharing_queue(members):
     """The link carries a byte per step, and a tenth of that from step 1,000 to 1,500."""

@@ -80,6 +80,7 @@ def test_limits_of_unequal_machines(
     assert throttle.cluster_slots == cluster_slots
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("section", COPIES)
 @pytest.mark.parametrize(
@@ -176,6 +177,7 @@ def test_a_failed_copy_is_planned_again_when_its_server_is_declared_dead(model: 
     assert 4 < measure_repair_s(FOUR_MACHINES, model, *settings) < 10
 
 
+@pytest.mark.slow
 @both_models
 def test_a_copy_that_fails_on_a_dead_server_is_planned_again_at_once(model: str):
     """The servers of a rack are declared dead a second apart. 12 GB need 7.5 s in 32 slots."""

@@ -9,6 +9,9 @@ from feitian_sim.kernel import KIB, MIB
 from feitian_sim.scenario import RunResult, build, load
 from tests.support.paths import TEST_DATA
 
+pytestmark = pytest.mark.slow
+
+
 CASE = TEST_DATA / "models" / "reads-without-seek.yaml"
 SEEK_S, DISK_BYTES_PER_S = 0.0122, 250e6
 #: Between two racks and back, with the work of both RPC proxies.
@@ -25,7 +28,6 @@ def test_the_case_gives_the_stated_latency():
     assert build(load(CASE)).run().metrics["pangu.read_latency_s.p50"] == pytest.approx(0.0164, rel=0.03)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("traffic_class", "nic_bytes_per_s"),
     [("online", 12.5e6), ("normal", 3125e6), ("normal", 12.5e6), ("background", 125e6)],
@@ -42,7 +44,6 @@ def test_latency_at_depth_1_is_seek_and_transfer_and_a_round_trip(traffic_class:
     assert np.all(np.diff(found) > -0.02 * np.array(found[1:]))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("traffic_class", ["online", "normal"])
 def test_three_disks_serve_no_more_than_their_iops(traffic_class: str):
     """With deep queues a read of 256 KiB takes 12.2 ms / 1.82 + 1.05 ms: 387 a second on three disks."""

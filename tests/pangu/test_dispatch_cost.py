@@ -47,6 +47,7 @@ def test_the_objects_of_a_copy(size_bytes: int, data_count: int, objects: int):
     assert config.compute_dispatch_ns(size_bytes, data_count) == objects * 100 * MILLISECOND
 
 
+@pytest.mark.slow
 @MODELS
 @pytest.mark.parametrize(
     ("file_mib", "settings", "copy_s"),
@@ -56,6 +57,7 @@ def test_a_repair_pays_for_each_object(model: str, file_mib: int, settings: tupl
     assert measure_copy_s(model, file_mib, *settings) == pytest.approx(copy_s, rel=0.1)
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_small_piece_among_large_ones_pays_only_for_itself(model: str):
     """A file is a chunk of 16 objects and one of a single object."""
@@ -68,6 +70,7 @@ def test_a_small_piece_among_large_ones_pays_only_for_itself(model: str):
     assert duration_s == pytest.approx(1.6 * large + 0.1 * (copies - large), rel=0.03)
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_move_pays_for_each_object(model: str):
     """16 objects in each 64 MiB."""
@@ -76,6 +79,7 @@ def test_a_move_pays_for_each_object(model: str):
     assert metrics["pangu.drain_bytes_per_s"] == pytest.approx(64 * MIB / 1.6, rel=0.1)
 
 
+@pytest.mark.slow
 @MODELS
 def test_there_is_no_cost_by_default(model: str):
     assert measure_copy_s(model, 16, "pangu.chunk_size=16MiB") < 0.01
@@ -91,6 +95,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 @MODELS
 def test_small_objects_do_not_pay_the_cost_of_a_chunk(model: str):
     """16 slots. A copy takes 0.43 ms at 75 MB/s, and an access and messages."""
@@ -110,6 +115,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 @MODELS
 def test_cephs_preset_pauses_after_each_small_object(model: str):
     """Five OSDs each pause for 0.1 s after an object. Seeks and idle slots add to that."""
@@ -135,6 +141,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 def test_the_messages_of_a_backfill_wait_for_other_backfills():
     """A segment takes 1 ms, and a copy 5.8 ms. Batched backfills without these waits are too fast."""
     metric = "pangu.restore_after_detection_s"
@@ -144,6 +151,7 @@ def test_the_messages_of_a_backfill_wait_for_other_backfills():
     assert measure(SLOW_LINKS, "batched", *short_copies, "cluster.sharing.nic_quantum=1KiB")[metric] < 0.94 * explicit_s
 
 
+@pytest.mark.slow
 def test_the_messages_of_a_single_backfill_do_not_wait():
     metrics = measure(SLOW_LINKS, "batched", "pangu.repair.per_cluster=1", "pangu.repair.dispatch_spread=0")
     copy_s = metrics["pangu.restore_after_detection_s"] / metrics["pangu.replicas_repaired_count"]

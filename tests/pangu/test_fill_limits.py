@@ -69,6 +69,7 @@ def test_the_same_repair_ends_without_the_limit(model: str):
     assert run(model, "rack-spread", DISK_FAILS, "pangu.full_at.copies=100%").metrics[MISSING] == 0
 
 
+@pytest.mark.slow
 @MODELS
 @POLICIES
 def test_a_drain_stops_at_the_limit(model: str, policy: str):
@@ -79,6 +80,7 @@ def test_a_drain_stops_at_the_limit(model: str, policy: str):
     assert "the disks are full" in find_message(result, "drain-blocked")
 
 
+@pytest.mark.slow
 @MODELS
 @POLICIES
 def test_a_server_that_joins_is_filled_only_to_the_limit(model: str, policy: str):

@@ -42,6 +42,7 @@ def findings(model, *settings):
     return result, "; ".join(list_unhealthy(result))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 @pytest.mark.parametrize("has_rule", [False, True])
 def test_a_failed_placement_names_its_cause(kind, has_rule):
@@ -81,6 +82,7 @@ def test_a_dataset_that_does_not_fit_names_the_disks(kind, scheme):
             start(load_text(FULL, overrides=[f"pangu.model={model}", *settings]))
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_repair_that_finds_no_room_names_the_disks(model, scheme):
@@ -95,6 +97,7 @@ def test_repair_that_finds_no_room_names_a_limit_of_the_fill():
     assert "pangu.full_at.copies" in list_shown_keys(result, "repair")
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_a_drain_that_finds_no_room_names_the_disks(model, scheme):
@@ -103,6 +106,7 @@ def test_a_drain_that_finds_no_room_names_the_disks(model, scheme):
     assert f"the drain of r3/m1 is blocked: {DISKS_FULL}" in health
 
 
+@pytest.mark.slow
 @both_models
 def test_a_drain_that_lacks_a_rack_does_not_blame_full_disks(model):
     drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r2}}]"

@@ -98,6 +98,7 @@ def test_every_policy_and_component_has_a_scenario():
     assert {kind.name for kind in PANGU.components} == set(COMPONENT_SETTINGS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("component", PANGU.components, ids=lambda kind: kind.name)
 def test_components(tmp_path, component):
     """Each method alone under the first settings, and all together under the others."""
@@ -109,6 +110,7 @@ def test_components(tmp_path, component):
         assert measure(tmp_path, *settings, own) == measure_built_in(*settings), (methods, settings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("key", "kind"), [(key, kind) for key in POLICY_SETTINGS for kind in CHOICES[key].table])
 def test_policies(tmp_path, key, kind):
     parent = CHOICES[key].table[kind]
@@ -117,6 +119,7 @@ def test_policies(tmp_path, key, kind):
         assert measure(tmp_path, *settings, f"{key}={reference}") == measure_built_in(*settings, f"{key}={kind}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", CHOICES["pangu.rebalance"].table)
 def test_rebalancers(tmp_path, kind):
     parent = CHOICES["pangu.rebalance"].table[kind]
@@ -130,12 +133,14 @@ def test_rebalancers(tmp_path, kind):
         assert measure(tmp_path, *settings, own) == expected, settings
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("methods", [["reads"], list_methods(CHOICES["pangu.redundancy"].extends)], ids=["reads", "all"])
 def test_codes(tmp_path, methods):
     reference = write_subclass(tmp_path, CHOICES["pangu.redundancy"].extends, methods)
     assert measure(tmp_path, f"pangu.redundancy={{kind: '{reference}', k: 2, m: 2}}") == measure_built_in(CODE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "settings"),
     [
@@ -163,6 +168,7 @@ def test_placement_in_the_explicit_model(tmp_path, kind, settings):
             assert metrics == expected, methods
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["pangu", "crush"])
 def test_placement_in_the_batched_model(tmp_path, kind):
     """The loop draws the targets of a built-in policy itself. Chance moves a run by 8 %, and a mean of three by 5 %."""
@@ -192,6 +198,7 @@ def test_an_inherited_rule_does_not_silently_replace_a_method(tmp_path):
     load_text(SCENARIO, tmp_path, overrides=[ZONES, f"pangu.placement={reference}"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(("kind", "settings"), [("pangu", ()), ("pangu", (ZONES,)), ("copyset", ()), ("crush", ())])
 def test_a_subclass_that_decides_otherwise_gets_its_own_layout(tmp_path, kind, settings, model):

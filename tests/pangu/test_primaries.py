@@ -12,6 +12,9 @@ from feitian_sim.pangu.client.via_primary import query_primary
 from feitian_sim.pangu.reads.replica_selection import PrimaryFirst
 from feitian_sim.scenario import build, load
 
+pytestmark = pytest.mark.slow
+
+
 #: Only the servers' NICs take time, and no backfill ends.
 SCENARIO = """
 extends: ceph
@@ -88,7 +91,6 @@ FAULTS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["placement.map=null", "placement=random"])
 @pytest.mark.parametrize(("event", "files"), [("failover", "dataset"), ("failover", "written"), ("return", "dataset")])
 def test_a_failover_or_a_return_changes_no_primary(placement: str, event: str, files: str, tmp_path: Path, monkeypatch):

@@ -50,6 +50,7 @@ def test_only_a_closed_connection_is_detected_at_once(model: str, settings: tupl
     assert min_s <= dead_s - 30 <= max_s
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("is_delayed", [True, False])
 def test_a_last_copy_waits_for_the_delay_if_the_product_does(model: str, is_delayed: bool):
@@ -57,6 +58,7 @@ def test_a_last_copy_waits_for_the_delay_if_the_product_does(model: str, is_dela
     assert bool(run(CEPH, model, CRASH, *settings).metrics.get("pangu.repaired_bytes")) != is_delayed
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("starts", [1, 2])
 def test_more_streams_do_not_exceed_the_starts_of_an_interval(model: str, starts: int):
@@ -66,6 +68,7 @@ def test_more_streams_do_not_exceed_the_starts_of_an_interval(model: str, starts
     assert metrics["pangu.repair_limit_starts_ratio"] > 0.85
 
 
+@pytest.mark.slow
 @both_models
 def test_a_drain_shares_the_starts_of_an_interval(model: str):
     """Six live servers start 12 moves in 3 s. Twenty streams would make about eight a second."""
@@ -75,6 +78,7 @@ def test_a_drain_shares_the_starts_of_an_interval(model: str):
     assert "pangu.repair.starts_per_server" in list_shown_keys(result, "drain")
 
 
+@pytest.mark.slow
 def test_a_weighted_row_takes_the_starts_of_all_its_copies():
     settings = ("duration=3h", "pangu.dataset.bytes=2GiB", "pangu.max_pieces=10000")
     metrics = run(HDFS, "batched", *settings).metrics
@@ -88,6 +92,7 @@ def test_the_scan_of_hdfs_follows_its_timeout(timeout: str, scan_s: int):
     assert scenario.pangu.heartbeat.scan == scan_s * SECOND
 
 
+@pytest.mark.slow
 @both_models
 def test_a_server_is_dead_only_at_a_scan_although_the_master_wakes_earlier(model: str):
     """Its timeout ends at about 140 s, and the scans are 50 s apart. A delayed repair wakes the master at 145 s."""
@@ -97,6 +102,7 @@ def test_a_server_is_dead_only_at_a_scan_although_the_master_wakes_earlier(model
     assert run(HDFS, model, *settings).tables.column("pangu.server_dead", "time_s").tolist() == pytest.approx([150])
 
 
+@pytest.mark.slow
 @both_models
 def test_readers_of_hdfs_meet_a_dead_node_again_with_each_file(model: str):
     """One read in six waits 60 s, so eight readers of 1 MiB get under 0.8 MiB/s. HDFS 2.7.3 gave 0.65."""
@@ -110,6 +116,7 @@ def test_readers_of_hdfs_meet_a_dead_node_again_with_each_file(model: str):
     assert 0.5 < run(HDFS, model, *settings).metrics["pangu.read_bytes_per_s"] / 2**20 < 0.95
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("rate", "periods"), [("1MiB/s", 1), ("16KiB/s", 2)])
 def test_a_sender_refills_its_slot_only_with_a_heartbeat(model: str, rate: str, periods: int):
@@ -118,12 +125,14 @@ def test_a_sender_refills_its_slot_only_with_a_heartbeat(model: str, rate: str, 
     assert metrics["pangu.repair_bytes_per_s"] / 65536 == pytest.approx(5 / (3 * periods), rel=0.08)
 
 
+@pytest.mark.slow
 def test_a_weighted_row_sends_one_copy_in_each_slot_and_heartbeat():
     settings = ("duration=4h", "pangu.dataset.bytes=2GiB", "pangu.max_pieces=10000", "pangu.repair.per_server=1")
     metrics = run(HDFS, "batched", *settings).metrics
     assert metrics["pangu.repair_bytes_per_s"] / 65536 == pytest.approx(5 / 3, rel=0.05)
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("senders_only", "slots"), [("true", 4), ("false", 1)])
 def test_a_replacement_receives_from_all_senders_at_once(model: str, senders_only: str, slots: int):
@@ -142,6 +151,7 @@ def test_a_replacement_receives_from_all_senders_at_once(model: str, senders_onl
     assert run(HDFS, model, *settings).metrics["pangu.drain_s.max"] == pytest.approx(64 * 1.6 / slots, rel=0.12)
 
 
+@pytest.mark.slow
 @both_models
 def test_a_decommission_beside_readers_is_as_fast_as_on_the_testbed(model: str):
     """HDFS 2.7.3 moved 1,785 kB/s."""
@@ -157,6 +167,7 @@ def test_a_decommission_beside_readers_is_as_fast_as_on_the_testbed(model: str):
     assert run(HDFS, model, *settings).metrics["pangu.drain_bytes_per_s"] == pytest.approx(1_785_000, rel=0.25)
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("setting", "min_s", "max_s"), [("{}", 22.5, 37.5), ("{avoids_stale: true}", 0, 1)])
 def test_writers_of_hdfs_meet_a_stale_node_until_it_is_dead(model: str, setting: str, min_s: float, max_s: float):
@@ -170,6 +181,7 @@ def test_writers_of_hdfs_meet_a_stale_node_until_it_is_dead(model: str, setting:
     assert min_s < run(HDFS, model, *settings).metrics["pangu.write_latency_s.mean"] < max_s
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(
     ("machines", "duration", "settings", "is_assumed"),

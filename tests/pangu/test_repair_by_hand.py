@@ -8,7 +8,6 @@ import pytest
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 
-pytestmark = pytest.mark.fast
 SCENARIO = """
 name: repair-by-hand
 duration: 15s

@@ -12,6 +12,7 @@ from feitian_sim.replog.facts import SnapshotSaved
 from tests.support.replog.replog_harness import Harness, Recorder
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("size_bytes", "snapshot_every", "nvram"),
     [

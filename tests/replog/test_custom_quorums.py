@@ -131,6 +131,7 @@ def test_the_batched_model_rejects_other_quorums():
         load(EXAMPLE, ["pangu={model: batched, log: {quorums: 'flexible_quorums.py:Flexible'}}"])
 
 
+@pytest.mark.slow
 def test_a_partition_breaks_agreement_only_if_the_quorums_do_not_intersect():
     side = "[r0/m0, r4/m0, clients/m0, clients/m1, clients/m2]"
     split = f"faults=[{{kind: network-partition, at: 100ms, duration: 450ms, groups: [{side}]}}]"

@@ -46,6 +46,7 @@ class Damaged(Harness):
         return all(state == states[0] for state in states) and set(self.results) <= set(states[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("uniform", [0.001, 0.5, 0.999])
 def test_a_member_that_lost_a_durable_record_votes_no_more_and_catches_up(uniform: float) -> None:
     harness = Damaged()
@@ -76,6 +77,7 @@ def test_a_damaged_snapshot_is_a_lost_disk_too() -> None:
     assert harness.agree()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(12))
 def test_a_tail_that_a_crash_tore_off_is_normal(seed: int) -> None:
     harness = Damaged(3, seed=seed)
@@ -113,6 +115,7 @@ def test_a_member_whose_sync_fails_starts_again_from_what_is_durable(member: int
     assert harness.agree()
 
 
+@pytest.mark.slow
 def test_a_readonly_disk_keeps_a_member_out_while_it_lasts() -> None:
     harness = Damaged()
     harness.disk(2).trouble.read_only = True
@@ -182,6 +185,7 @@ def test_a_group_is_founded_when_its_members_are_installed_and_only_once() -> No
     assert harness.agree()
 
 
+@pytest.mark.slow
 def test_a_member_whose_disk_is_full_stays_out_while_it_lasts_and_loses_nothing() -> None:
     harness = Damaged()
     disk = harness.disk(2)
@@ -196,6 +200,7 @@ def test_a_member_whose_disk_is_full_stays_out_while_it_lasts_and_loses_nothing(
     assert harness.agree()
 
 
+@pytest.mark.slow
 def test_a_member_that_lost_its_disk_and_may_not_write_either_comes_back_as_blank() -> None:
     harness = Damaged()
     harness.disk(2).wipe()
@@ -210,6 +215,7 @@ def test_a_member_that_lost_its_disk_and_may_not_write_either_comes_back_as_blan
     assert harness.agree()
 
 
+@pytest.mark.slow
 def test_damage_that_was_found_is_found_again_if_nothing_new_was_durable_before_the_next_crash() -> None:
     harness = Damaged()
     assert harness.disk(3).lose_record(0.5)

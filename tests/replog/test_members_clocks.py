@@ -60,6 +60,7 @@ def test_the_bound_follows_from_the_lease_and_its_margin() -> None:
     assert ReplogConfig.model_validate({"clock_error": "0s"}).drift_ppm == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leader_ppm", [-BOUND_PPM, BOUND_PPM])
 @pytest.mark.parametrize("others_ppm", [-BOUND_PPM, 0, BOUND_PPM])
 def test_within_the_bound_a_lease_is_over_before_a_majority_is_free(leader_ppm: int, others_ppm: int) -> None:

@@ -15,6 +15,7 @@ from tests.support.replog.replog_harness import Harness
 _APPENDS = 300
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5, 7])
 def test_the_time_to_choose_is_that_of_the_middle_disk(size: int) -> None:
     harness = Harness(size, seed=size, disk="hdd-constant")

@@ -167,6 +167,7 @@ def measure_rejoining_s(down_s: float, *, elide: bool) -> float:
     return (harness.sim.now - start_ns) / SECOND
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("down_s", [2, 7, 9.15, 10, 15])
 def test_a_restarted_member_learns_of_its_leader_as_late_with_elided_heartbeats(down_s: float) -> None:
     """After 6.2 s the leader's proxy tries to connect, with growing pauses. Its SYN after 9.2 s ends one early."""

@@ -104,6 +104,7 @@ def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, nam
     assert copies * result.metrics[name] == pytest.approx(disk_rate, rel=0.1)
 
 
+@pytest.mark.slow
 def test_dropped_arrivals_count_as_the_slowest_requests():
     _, result = _run(_SMALL, _PAUSE, _PAUSE_TO_29_S, "load[0].max_in_flight=10")
     median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
@@ -116,6 +117,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
     assert failures.values["readers"].sum() * failures.times_s[1] == pytest.approx(dropped_count)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "module", "function", "distort", "cause"),
     [

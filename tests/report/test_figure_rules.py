@@ -91,6 +91,7 @@ def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], 
     assert builder.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("low", "high", "labels"),
     [(130, 900, ["200", "500"]), (7, 60, ["10", "20", "50"]), (210, 420, None), (310, 330, None), (2.1e-9, 9e-9, None)],

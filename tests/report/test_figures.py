@@ -77,6 +77,7 @@ def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
     assert all(path.read_text().startswith(",".join(CSV_HEADER)) for path in paths if path.suffix == ".csv")
 
 
+@pytest.mark.slow
 def test_the_csv_holds_what_the_figure_shows(drawings: dict[str, Drawing]) -> None:
     drawing = drawings["recovery"]
     shown = [(row["x"], row["y"]) for row in rows(drawing) if row["series"] == "repair"]
@@ -90,6 +91,7 @@ def test_the_csv_is_in_base_units(drawings: dict[str, Drawing]) -> None:
     assert units == {("s", "B/s")}
 
 
+@pytest.mark.slow
 def test_triggers_are_shown_and_noted(drawings: dict[str, Drawing]) -> None:
     for name in ("recovery", "throughput", "latency", "redundancy", "repair", "traffic"):
         marks = [row["series"] for row in rows(drawings[name]) if row["panel"] == "marks"]
@@ -135,10 +137,12 @@ def test_series_differ_without_colour() -> None:
     assert len({str(series_style.dash) + str(series_style.width) for series_style in CYCLE}) == len(CYCLE)
 
 
+@pytest.mark.slow
 def test_a_page_wide_figure(one_run: Path) -> None:
     assert Plots(one_run).recovery(width_in=PAGE_IN).figure.get_size_inches()[0] == PAGE_IN
 
 
+@pytest.mark.slow
 def test_the_baseline_can_be_left_out(one_run: Path) -> None:
     with_baseline, without = (Plots(one_run).draw("throughput", baseline=baseline).csv() for baseline in (True, False))
     assert "serve,no fault" in with_baseline

@@ -19,7 +19,6 @@ from feitian_sim.report.figures.study.designs import DesignPlots
 from tests.support.design_tables import create_assessment, create_loss, create_risk, create_table
 from tests.support.hand_cluster import COPY_S, DETECTION_S, write_scenario
 
-pytestmark = pytest.mark.fast
 FAULT_S = 63
 DETECTED_S = FAULT_S + DETECTION_S
 REPAIRED_S = DETECTED_S + 12 * COPY_S

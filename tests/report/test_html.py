@@ -149,6 +149,7 @@ def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
         report(tmp_path)
 
 
+@pytest.mark.slow
 def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

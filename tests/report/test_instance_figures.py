@@ -14,6 +14,9 @@ from feitian_sim.report.figures.drawing.style import COLUMN_IN
 from feitian_sim.report.figures.run import FIGURES
 from tests.support.report.synthetic_jobs import FAULT_S, texts, write_job_results
 
+pytestmark = pytest.mark.slow
+
+
 _SAMPLED = ("hosts", "used_hosts", "instances", "cores", "sold_cores", "memory_bytes", "sold_memory_bytes")
 _STRANDED = ("stranded_cores", "stranded_memory_bytes")
 
@@ -53,7 +56,6 @@ def drawn(name: str, data: RunData) -> Drawing:
     return drawing
 
 
-@pytest.mark.slow
 def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     """Shares are of all hosts, and the fault is shaded."""
     drawing = drawn("instances", results(tmp_path / "run", 0))
@@ -65,7 +67,6 @@ def test_hosts_and_outages_over_time(tmp_path: Path) -> None:
     assert any(row[0] == "marks" and row[1].endswith(" crash") for row in drawing.rows)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("migrations", [1, 9])
 def test_rounds_of_migrations(tmp_path: Path, migrations: int) -> None:
     """What is left falls to what the pause copies, then to nothing. Nine that are the same have one curve."""

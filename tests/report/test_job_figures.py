@@ -97,6 +97,7 @@ def test_resources_are_shares_of_what_there_is(drawings: dict[str, Drawing]) -> 
     assert not rows(drawings["resources"], "storage")
 
 
+@pytest.mark.slow
 def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Drawing], tmp_path: Path) -> None:
     """Twice what there is fits on the axis; of twenty times as much, the caption says how far it goes."""
     shown = drawings["resources"].axes[0]
@@ -112,6 +113,7 @@ def test_requests_beyond_the_machines_are_shown_or_said(drawings: dict[str, Draw
     assert "2,000 %" in drawing.caption
 
 
+@pytest.mark.slow
 def test_faults_are_shaded_in_every_figure_over_time(drawings: dict[str, Drawing]) -> None:
     """The lost machine is marked, also in the part of the run that the Gantt chart shows."""
     for name in ("resources", "job-queue", "job-gantt", "quota", "decisions", "service"):
@@ -119,6 +121,7 @@ def test_faults_are_shaded_in_every_figure_over_time(drawings: dict[str, Drawing
         assert mark[0][0] == FAULT_S, name
 
 
+@pytest.mark.slow
 def test_the_partitions_of_a_service_are_what_the_facts_say(drawings: dict[str, Drawing]) -> None:
     """A partition that was placed has not moved."""
     partitions = rows(drawings["service"], "partitions")

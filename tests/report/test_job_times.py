@@ -84,6 +84,7 @@ def test_overlapping_tasks_count_once_for_the_job(tmp_path: Path, model: str) ->
     assert read_times(result, "fork")[WHOLE_JOB] == expect(start=3, compute=10)
 
 
+@pytest.mark.slow
 def test_the_report_groups_jobs_and_names_a_task_without_compute_time(tmp_path: Path) -> None:
     loads = [job("etl", "0s", {"map": task(4, "3s", workers=2), "idle": {"instances": 1, "after": "map"}}, count=3)]
     fuxi = {"model": "batched", "application_master": {"start": "2s"}, "tubo": {"process_start": "1s"}}
@@ -133,6 +134,7 @@ def test_a_task_keeps_its_time_from_before_a_failover(tmp_path: Path) -> None:
     assert 16 <= times["compute"] <= 20
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("time_limit", "pattern"), [("5s", "Warning 1 job failed: stopped"), ("1h", "cut, 1 unfinished")]
 )
@@ -142,6 +144,7 @@ def test_the_report_shows_a_job_that_did_not_succeed(tmp_path: Path, time_limit:
     assert re.search(pattern, " ".join(repr(feitian_sim.run(path, output=tmp_path / "out")).split()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_cache", [False, True])
 def test_the_legend_names_the_page_cache_of_a_shuffle(tmp_path: Path, has_cache: bool) -> None:
     loads = [job("sort", "0s", {"map": task(2, "1s", output={"bytes": "1MB"}), "reduce": task(2, "1s", after="map")})]
@@ -152,6 +155,7 @@ def test_the_legend_names_the_page_cache_of_a_shuffle(tmp_path: Path, has_cache:
     assert ("shuffle reads from memory" in screen) == has_cache
 
 
+@pytest.mark.slow
 def test_a_comparison_of_one_job_states_its_time_in_one_unit(tmp_path: Path) -> None:
     """The difference is not large, and the two times alone would have different units."""
     path = write(tmp_path, [job("etl", "0s", {"t": task(1, "280s")})], duration="6m", fuxi={"model": "batched"})

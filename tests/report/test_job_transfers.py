@@ -53,6 +53,7 @@ def test_bytes_count_once_and_while_they_move(settings: tuple[str, ...]) -> None
     assert rates["output"].largest <= 2.5 * NIC_BYTES_PER_S
 
 
+@pytest.mark.slow
 def test_a_study_draws_the_rates_and_no_throughput_of_its_one_job(tmp_path: Path) -> None:
     (tmp_path / "sort.yaml").write_text(SORT + "sweep: {pangu.replicas: [2, 3]}\n", encoding="utf-8")
     results = feitian_sim.load(feitian_sim.sweep(tmp_path / "sort.yaml", output=tmp_path, jobs=1).attrs["directory"])

@@ -28,6 +28,7 @@ def _list_bars(drawing, label):
     return [row[6:] for row in drawing.rows if row[0] == "states" and row[1] == label]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["throughput", "recovery"])
 def test_the_area_under_a_curve_of_answers_is_their_number(group, name):
     operations = group.table("nuwa.operation")
@@ -37,6 +38,7 @@ def test_the_area_under_a_curve_of_answers_is_their_number(group, name):
     assert is_answer.sum() > 200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["latency", "latency-cdf"])
 def test_a_load_of_any_system_has_its_latency(group, name):
     assert {row[0] for row in group.plot(name).rows} - {"marks"} == {"puts"}
@@ -53,6 +55,7 @@ def test_two_failovers_are_two_bars_and_two_marks(group):
     assert [panel.name for panel in drawing.time_plot.panels] == ["puts", "latency of puts"]
 
 
+@pytest.mark.slow
 def test_two_short_repairs_are_two_short_bars(tmp_path):
     scenario = {
         "name": "two-disks",
@@ -78,6 +81,7 @@ def test_two_short_repairs_are_two_short_bars(tmp_path):
     )
 
 
+@pytest.mark.slow
 def test_a_lone_job_has_a_gantt_chart_and_no_distribution(tmp_path):
     job = {"name": "one", "tasks": {"work": {"instances": 2, "time": "3s", "resources": {"cpu": 1}}}}
     scenario = {

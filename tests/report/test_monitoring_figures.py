@@ -124,6 +124,7 @@ def rows(drawing: Drawing, panel: str) -> list[dict[str, str]]:
     return [row for row in csv.DictReader(io.StringIO(drawing.csv())) if row["panel"] == panel]
 
 
+@pytest.mark.slow
 def test_every_alarm_and_every_fault_has_its_bar(evidence: RunData) -> None:
     drawing = drawn(evidence, "alarms")
     values = {row.metric: row.value for row in evidence.quantities}
@@ -137,6 +138,7 @@ def test_every_alarm_and_every_fault_has_its_bar(evidence: RunData) -> None:
     assert noticed / len(faults) == pytest.approx(values["shennong.recall_ratio"])
 
 
+@pytest.mark.slow
 def test_detection_has_a_row_for_each_kind_of_fault(evidence: RunData) -> None:
     shown = {row["series"]: float(row["x"]) for row in rows(drawn(evidence, "detection", PAGE_IN), "faults detected")}
     assert list(shown) == ["all faults", *(kind for kind, *_ in KINDS)]

@@ -48,6 +48,7 @@ def swept(tmp_path_factory: pytest.TempPathFactory):
     )
 
 
+@pytest.mark.slow
 def test_distributions_pass_through_the_table_with_its_intervals(swept):
     row = next(row for row in swept.document["points"][1]["metrics"] if row["name"] == f"{RESPONSE}.p99")
     expected = pytest.approx([row["value"], *row["interval"]])
@@ -70,6 +71,7 @@ def test_the_throughput_beside_a_latency_leaves_out_the_warm_up(tmp_path: Path):
     assert [slow[2], fast[2]] == pytest.approx([20, 40], rel=0.15)
 
 
+@pytest.mark.slow
 def test_labels_have_names_and_units(swept):
     drawing = swept.plot("throughput", 3.3)
     (axes,) = drawing.axes
@@ -85,6 +87,7 @@ def test_labels_have_names_and_units(swept):
     assert axes.get_xlabel() == "arrival rate (1/s)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["throughput", "latency-tail", "latency-throughput", "sweep"])
 def test_a_figure_goes_into_the_callers_axes(swept, name: str):
     figure = Figure(figsize=(6, 2))
@@ -94,6 +97,7 @@ def test_a_figure_goes_into_the_callers_axes(swept, name: str):
     assert (right.get_xlabel()[-1], list(figure.get_size_inches()), figure.legends) == (")", [6, 2], [])
 
 
+@pytest.mark.slow
 @pytest.mark.rendered
 def test_the_callers_figure_is_saved_with_the_chosen_data(swept, tmp_path: Path):
     drawing = swept.plot("latency-cdf", ax=Figure(figsize=(5, 2)).subplots(), variants=["40/s"])
@@ -133,6 +137,7 @@ def test_the_report_has_the_figures_and_the_reasons(swept, capsys):
         assert b"/MediaBox [ 0 0 216 " in (swept.directory / "figures" / f"{name}.pdf").read_bytes()
 
 
+@pytest.mark.slow
 def test_a_sweep_of_words_draws_bars(tmp_path: Path):
     table = feitian_sim.sweep(QUEUE, {"load[0].machine": ["r0/m0", "r0/m1"]}, output=tmp_path)
     drawing = feitian_sim.load(table.attrs["directory"]).plot("sweep")

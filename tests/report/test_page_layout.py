@@ -93,6 +93,7 @@ def test_the_grid_counts_every_machine_and_leads_to_the_console():
     assert 'href="console.html"' in format_page(report, NO_FIGURES, has_console=True)
 
 
+@pytest.mark.slow
 def test_a_failed_expectation_comes_first(quiet_run: Path):
     page = format_page(build_report(quiet_run), NO_FIGURES)
     (banner,) = re.findall(r'role="alert">(.*?)</div>', page, flags=re.DOTALL)

@@ -10,6 +10,7 @@ import feitian_sim
 from feitian_sim.report.data.run_curves import read_run
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(("fault_s", "sample_every"), [(10, "5s"), (11, "30s")])
 def test_the_curve_covers_exactly_the_time_at_risk(tmp_path, model, fault_s, sample_every):

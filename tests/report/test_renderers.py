@@ -80,6 +80,7 @@ def build_new_report(folder):
     return Report(title="new", sections=[ANSWER])
 
 
+@pytest.mark.slow
 def test_a_new_kind_of_study_needs_no_printer_and_no_template(tmp_path, monkeypatch):
     monkeypatch.setitem(KINDS, "new", f"{__name__}:NewKind")
     file = tmp_path / "new.yaml"

@@ -37,6 +37,7 @@ def _run(folder: Path, text: str) -> Any:
     return feitian_sim.run(folder / "scenario.yaml", output=folder, jobs=1)
 
 
+@pytest.mark.slow
 def test_runs_of_one_value_each_make_one_curve(tmp_path: Path) -> None:
     results = _run(tmp_path, ONE_ELECTION)
     drawing = results.plot("cdf")
@@ -48,6 +49,7 @@ def test_runs_of_one_value_each_make_one_curve(tmp_path: Path) -> None:
     pd.testing.assert_frame_equal(data, pd.read_csv(io.StringIO(drawing.csv())))
 
 
+@pytest.mark.slow
 def test_a_study_has_a_line_for_each_variant(tmp_path: Path) -> None:
     path = tmp_path / "scenario.yaml"
     path.write_text(ONE_ELECTION + "sweep: {nuwa.log.election_timeout: [100ms, 400ms]}\n", encoding="utf-8")
@@ -57,6 +59,7 @@ def test_a_study_has_a_line_for_each_variant(tmp_path: Path) -> None:
     assert lines["100 ms"].x.max() < 0.3 <= lines["400 ms"].x.min()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [QUEUE, ONE_ELECTION.replace("runs: 3", "runs: 1")], ids=["latency-cdf", "one-value"])
 def test_a_single_value_or_a_curve_of_another_figure_is_not_drawn(tmp_path: Path, text: str) -> None:
     with pytest.raises(feitian_sim.ScenarioError, match="under two values, or is in latency-cdf"):

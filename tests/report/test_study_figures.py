@@ -85,6 +85,7 @@ def test_the_time_degraded_has_one_panel(tmp_path: Path):
     assert any("repair of chunks" in title for title in titles)
 
 
+@pytest.mark.slow
 def test_show_chooses_the_panels_that_vary(tmp_path: Path):
     scenario = QUEUE | {"show": ["faults.injected_count", f"{RESPONSE}.p99"], "variants": CORES}
     drawing = sweep(scenario, tmp_path).plot("sweep")
@@ -105,6 +106,7 @@ def test_a_comparison_has_bars_with_its_values_under_each_condition(tmp_path: Pa
     assert {"Early", "Late", *CORES} <= set(list_texts(drawing))
 
 
+@pytest.mark.slow
 def test_faults_are_marked_with_the_variants_that_have_them(tmp_path: Path):
     results = sweep(QUEUE | {"variants": {"early": crash("2s"), "late": crash("6s"), "never": {}}}, tmp_path)
     record = results.plot("recovery").time_plot
@@ -163,6 +165,7 @@ def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(
     assert [span.start_s for span in record.spans if span.kind in (SpanKind.LINE, SpanKind.SHADED)].count(10) == 2
 
 
+@pytest.mark.slow
 def test_a_study_without_faults_has_no_recovery(tmp_path: Path):
     with pytest.raises(ScenarioError, match="no fault"):
         sweep(QUEUE | {"variants": CORES}, tmp_path).plot("recovery")

@@ -57,6 +57,7 @@ def _draw(triggers, periods=(), active_until_s=100.0):
     return builder.finish("a", "", "")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["latency", "recovery"])
 def test_latency_has_a_gap_while_every_request_fails(outage, name):
     for line in outage.plot(name).time_plot.panels[-1].lines:

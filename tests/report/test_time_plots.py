@@ -213,6 +213,7 @@ def test_steps_that_repeat_a_value_add_nothing_to_the_page():
     assert len(element) < 2000
 
 
+@pytest.mark.slow
 def test_without_javascript_a_note_names_the_image():
     element = format_time_plot(create_drawing(Series(np.array([0.0, 100]), np.ones(2))))
     assert re.search(r"<noscript>.*figures/reads\.svg.*</noscript>", element)

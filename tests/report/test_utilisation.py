@@ -83,6 +83,7 @@ def test_weighted_rows_use_the_rate_limit_as_their_copies_do():
     assert (ratios["cluster_slots"], ratios["rate"]) == pytest.approx((1.0, 0.8), abs=0.02)
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("settings", "client_bytes_per_s"), [((), 0), ((READS,), 50e6)])
 def test_disks_count_all_traffic_during_the_repair_and_no_other_time(model, settings, client_bytes_per_s):
@@ -100,12 +101,14 @@ def test_a_delay_is_a_wait_and_does_not_dilute_the_utilisation(model):
     assert find_activity(result, "repair").usages[0].mean_ratio > 0.9
 
 
+@pytest.mark.slow
 def test_values_that_the_user_never_stated_are_marked():
     assert "pangu.repair.rate = 44MB/s (default)" in format_utilisation(run("pangu.repair.rate=null"))
     assert "(preset ceph)" in format_utilisation(run(preset="ceph"))
     assert "pangu.repair.delay = 9m." in format_utilisation(run("pangu.repair.delay=9m", preset="ceph"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rate", "shown"), [("1/s", []), ("9/s", ["Disks"])])
 def test_only_busy_resources_of_the_workloads_are_shown_by_default(tmp_path, rate, shown):
     result = run(READS, "faults=[]", f"load[0].arrival.rate={rate}", "load[0].stop=30s")
@@ -130,6 +133,7 @@ def test_slots_are_listed_beside_disks_that_clients_fill():
     assert usages["cluster_slots"] > 0.8
 
 
+@pytest.mark.slow
 @both_models
 def test_the_pieces_on_one_server_share_the_rate_limit_of_a_rebuild(model):
     result = run(
@@ -158,6 +162,7 @@ def test_the_open_requests_of_a_client_are_named_with_their_key():
     assert "in flight: load[0].clients = 2, outstanding = 8." in format_utilisation(build(load_text(text)).run())
 
 
+@pytest.mark.slow
 def test_copies_that_fail_are_not_blamed_on_a_dispatch_cost_of_zero():
     result = build(load(TEST_DATA / "statements" / "limit-blames-zero-dispatch-cost.yaml")).run()
     assert list_remarks(result, "repair") == ["retries"]

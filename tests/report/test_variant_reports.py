@@ -24,6 +24,7 @@ def simulate(command: str, output: Path, *options: str) -> Path:
     return manifest.parent
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["sweep", "compare"])
 def test_only_equal_rows_are_dimmed(command: str, tmp_path: Path):
     report = build_report(simulate(command, tmp_path, "--vary=pangu.repair.per_cluster=2,4"))
@@ -35,6 +36,7 @@ def test_only_equal_rows_are_dimmed(command: str, tmp_path: Path):
     assert "2 variants" in report.conditions
 
 
+@pytest.mark.slow
 def test_a_chosen_metric_is_the_only_row_and_reuses_the_runs(tmp_path: Path):
     axis = "--vary=pangu.repair.per_cluster=2,4"
     folder = simulate("compare", tmp_path, axis)
@@ -42,6 +44,7 @@ def test_a_chosen_metric_is_the_only_row_and_reuses_the_runs(tmp_path: Path):
     assert build_report(folder).select(Priority.SHOWN)[0].metrics == ["pangu.time_at_risk_s"]
 
 
+@pytest.mark.slow
 def test_stored_runs_get_the_same_report(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     folders = [simulate("run", tmp_path / speed, f"--set=cluster.machine.nic={speed}Gbit/s") for speed in ("1", "10")]
     capsys.readouterr()

@@ -12,6 +12,8 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import build
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_change_of_one_machine_leaves_nothing_for_a_review_of_all(scenarios: Path):
     """Every machine crashes and returns in turn, pauses its processes or gets a wrong clock."""
@@ -45,7 +47,6 @@ def test_a_change_of_one_machine_leaves_nothing_for_a_review_of_all(scenarios: P
     assert max(elided) > len(machines)
 
 
-@pytest.mark.slow
 def test_elided_heartbeats_keep_as_many_connections_as_explicit_ones(scenarios: Path):
     """Also after a machine has been down for a while."""
 

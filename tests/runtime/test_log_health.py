@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.kernel import MILLISECOND
 from feitian_sim.scenario import build, load_text
 
@@ -14,6 +16,7 @@ load: [{kind: nuwa, ratios: {put: 1}, clients: 4, outstanding: 20, files: 1}]
 """
 
 
+@pytest.mark.slow
 def test_a_follower_is_not_behind_while_a_large_batch_is_in_flight() -> None:
     platform = build(load_text(_BATCHES))
     conditions = []

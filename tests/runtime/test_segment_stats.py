@@ -89,6 +89,7 @@ def _check_seed(seed: int) -> None:
         assert cells == pytest.approx(table.compute_cells(group)), (seed, group)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("batch", [0, 1, *(pytest.param(batch, marks=pytest.mark.release) for batch in range(2, 10))])
 def test_segments_and_their_cells_agree_with_the_oracle(batch: int):
     for seed in range(batch * SEEDS_PER_TEST, (batch + 1) * SEEDS_PER_TEST):

@@ -165,6 +165,7 @@ def test_the_scenario_of_the_corpus_is_good() -> None:
     assert load_text(GOOD).scenario.name == "corpus"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new", "phrase"), CASES, ids=[f"{new or old}"[:40] for old, new, _ in CASES])
 def test_a_broken_scenario_gets_one_problem_at_its_place(old: str, new: str, phrase: str) -> None:
     text, place = broken(old, new, phrase)

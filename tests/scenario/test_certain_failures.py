@@ -63,6 +63,7 @@ def test_failures_need_time_between_them():
     assert "stand still" in problems(CASES / "fault-every-zero.yaml")["faults[0].distribution"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "key", "cause"),
     [

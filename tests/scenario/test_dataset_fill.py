@@ -35,6 +35,7 @@ def _bytes(loaded: Loaded) -> int:
     return loaded.scenario.pangu.dataset.bytes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "settings"),
     [
@@ -110,6 +111,7 @@ def test_a_study_of_redundancies_names_the_amounts_of_data(file: Path, study: st
         getattr(feitian_sim, study)(file, vary={"pangu.redundancy": ["replicas-3", "rs-4-2"]}, **options)
 
 
+@pytest.mark.slow
 def test_linked_points_are_drawn_as_one_line(file: Path) -> None:
     points = [{"cluster.racks": racks, "pangu.dataset.bytes": f"{racks}GB"} for racks in (4, 6, 8)]
     table = feitian_sim.sweep(file, points, overrides=["pangu.survey={bursts: [1]}", "show=[pangu.copysets_count]"])

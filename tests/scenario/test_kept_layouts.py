@@ -103,6 +103,7 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> Iterator[Counter[str]]:
     layouts.release_layout()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("prepare", "place", "layout_count"),
     [
@@ -147,6 +148,7 @@ def test_the_runs_with_requests_share_a_layout_and_the_map_of_their_design(polic
     assert not layouts._kept
 
 
+@pytest.mark.slow
 def test_a_class_of_a_session_gets_its_state_from_a_kept_layout(tmp_path, calls, monkeypatch):
     path = write_scenario(tmp_path)
     monkeypatch.syspath_prepend(tmp_path)

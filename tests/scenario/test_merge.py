@@ -112,6 +112,7 @@ def case(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_random_fragment_resolves_identically_by_every_route(case):
     values = read_yaml(VALUES)
     accepted = 0
@@ -174,6 +175,7 @@ def test_stating_one_key_keeps_the_defaults_of_its_section(case):
     assert extend(case, {"ots": {"hot": {"imbalance": default.imbalance}}}).scenario.ots.hot == default
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "placements", [["{_replace: true, kind: crush}"], ["{kind: rendezvous, balancer: true}"], ["hdfs", "crush"]]
 )

@@ -45,6 +45,7 @@ def test_lint_and_run_reject_objects_with_the_alternative() -> None:
         build(unlinted)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("monitoring", [[], ["shennong={}"]])
 @pytest.mark.parametrize("models", [["pangu={}", "fuxi={}"], [PANGU], [PANGU, "fuxi={}"], [FUXI], [PANGU, FUXI]])
 def test_every_kind_is_run_or_rejected(models: list[str], monitoring: list[str]) -> None:
@@ -109,6 +110,7 @@ def test_the_slow_disk_controller_removes_the_tail(model: str) -> None:
     assert (controlled["plugin.disks_out.last"], controlled["pangu.chunks_lost"]) == (1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("budget", "is_too_small"), [(1000, True), (100_000, False)])
 def test_disk_latency_is_current_between_samples(tmp_path: Path, budget: int, is_too_small: bool) -> None:
     """Each disk is 10 % busy with reads of 13.1 ms, which wait for 0.8 ms in M/G/1."""
@@ -140,6 +142,7 @@ def test_a_controller_replaces_a_machine_by_a_spare(tmp_path: Path) -> None:
     assert not result.left_out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("models", [[PANGU], [FUXI], [PANGU, FUXI]])
 def test_timers_work_and_a_fact_that_never_occurs_gets_a_warning(tmp_path: Path, models: list[str]) -> None:
     body = "record_metric('time_s', self.now_s)\nself.on_fact('faults.started', print)"
@@ -148,6 +151,7 @@ def test_timers_work_and_a_fact_that_never_occurs_gets_a_warning(tmp_path: Path,
     assert any("follows faults.started" in warning for warning in result.warnings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "name", "models"),
     [

@@ -17,6 +17,7 @@ def list_warnings(*settings: str) -> str:
     return "\n".join(warning.message for warning in load_text(BASE, overrides=settings).warnings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "takes_a_rack"),
     [

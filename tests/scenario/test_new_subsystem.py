@@ -32,6 +32,7 @@ expect:
 TABLE = (*SUBSYSTEMS, ECHO)
 
 
+@pytest.mark.slow
 def test_a_new_subsystem_runs_from_a_file_under_faults(tmp_path: Path) -> None:
     """Its metric is in the results, its expectation is checked."""
     file = tmp_path / "echo.yaml"
@@ -50,6 +51,7 @@ def test_in_the_platforms_own_table_it_needs_no_other_line(monkeypatch: pytest.M
     assert "echo" in scenario_schema()["properties"]
 
 
+@pytest.mark.slow
 def test_its_leader_is_replaced_and_its_invariant_evaluated() -> None:
     platform = build(load_text(SCENARIO, subsystems=TABLE))
     leader = platform.context.leaders["echo.server"]

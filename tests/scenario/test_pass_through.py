@@ -203,6 +203,7 @@ def test_every_component_and_policy_has_a_scenario() -> None:
     assert set(SECTIONS) == {section.policy_base() for section in WithOwnPolicy.__subclasses__()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "method", "model"),
     [
@@ -224,6 +225,7 @@ def test_a_component_keeps_the_results(name: str, method: str, model: str) -> No
     assert _measure_pass_through(base, [method], text, *settings, replacement) == _measure_built_in(text, *settings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("key", "kind", "model"),
     [
@@ -247,12 +249,14 @@ def test_a_policy_keeps_the_results(key: str, kind: str, model: str) -> None:
     assert _measure_pass_through(choice.table[kind], _list_methods(choice.extends), text, *settings, chosen) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("base", SECTIONS)
 def test_the_policy_of_a_section_keeps_the_results(base: type[Any]) -> None:
     text, key = SECTIONS[base]
     assert _measure_pass_through(base, _list_methods(base), text, f"{key}=CLASS") == _measure(text)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", HOTSPOT)
 def test_a_hotspot_policy_keeps_the_results(kind: str) -> None:
     key = "load[0].service.partitions.hot.kind"
@@ -274,6 +278,7 @@ load:
     assert float(measured["fuxi.job_completion_s.mean"]) == pytest.approx(1.51 * 60, rel=0.01)
 
 
+@pytest.mark.slow
 def test_reading_the_progress_of_a_job_needs_reports_in_the_explicit_model() -> None:
     class Reading(Matcher):
         def choose(self, offer: Offer, requests: list[Request]) -> Request | None:

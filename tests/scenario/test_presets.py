@@ -15,6 +15,7 @@ def load(preset: str, *settings: str):
     return load_text(f"extends: {preset}\n{CLUSTER}", overrides=["pangu.dataset.bytes=100GB", *settings])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("preset", PRESETS)
 def test_a_preset_loads_without_warnings_of_its_own_and_says_what_it_leaves_out(preset: str):
     assert [str(warning) for warning in load(preset).warnings if "no effect" in warning.message] == []
@@ -60,6 +61,7 @@ def test_an_unknown_preset_lists_the_known_ones():
         load("gluster")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("preset", "wait_s"), [("ceph", 622), ("hdfs", 840)])
 def test_repair_starts_after_the_products_timeout(preset: str, wait_s: float):
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m1}}]"
@@ -85,6 +87,7 @@ load:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("preset", STALLS_S)
 @pytest.mark.parametrize(("kind", "role"), [("machine-crash", ""), ("process-pause", ", role: pangu.chunkserver")])
 def test_every_operation_waits_for_a_silent_server_as_long_as_in_the_product(preset: str, kind: str, role: str):
@@ -107,6 +110,7 @@ def test_a_transfer_that_is_cut_off_waits_as_long_as_a_call(preset: str):
     assert scenario.cluster.network.stall_timeout == scenario.kuafu.keepalive
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("op", "start", "continues", "warns"),
     [("write", "0s", True, False), ("append", "0s", False, True), ("write", "40s", False, False)],
@@ -134,6 +138,7 @@ cluster: {racks: 3, machines_per_rack: 1, machine: {cores: 16, disks: 1, disk: n
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("op", "per_s"), [("read", 3 * 3 / 45e-6), ("write", 3 / 120e-6)])
 def test_the_threads_of_cephs_osds_limit_small_requests_on_nvme(op: str, per_s: float):
     """Three threads on each of three OSDs. A read takes one of them for 45 us, and a write one on each for 120 us."""

@@ -28,6 +28,7 @@ from tests.tools.released_names import list_keys, list_metrics
 BASE = "name: old\nquestion: Why?\nduration: 1m\ncluster: {racks: 3, machines_per_rack: 3}\npangu: {}\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new"), KEYS.items())
 def test_an_old_key_is_replaced_by_its_new_one(old: str, new: str) -> None:
     renamed = old.removesuffix(old.rpartition(".")[2]) + new
@@ -45,6 +46,7 @@ def test_an_old_value_is_replaced_by_its_new_one(old: str, new: str) -> None:
     assert value not in allowed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new"), METRICS.items())
 def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
     ids = {*library().ids(), *DESIGN_ROWS, *(metric.name for metric in DURABILITY_METRICS)}
@@ -88,6 +90,7 @@ def test_every_name_of_the_last_release_exists_or_has_a_replacement() -> None:
         assert name.endswith(tuple(POLICY_OPTIONS)) or meanings(name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", REMOVED)
 def test_a_removed_key_is_an_error_with_its_remedy(key: str) -> None:
     data: Any = 1

@@ -12,6 +12,7 @@ GOOD = Path(__file__).with_name("good.yaml").read_text(encoding="utf-8")
 FULL = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_the_dump_loads_to_the_same_model_and_hash() -> None:
     first = load_text(FULL)
     again = load_text(first.resolved_yaml())

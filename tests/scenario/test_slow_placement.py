@@ -26,6 +26,7 @@ pangu: {placement: "mine.py:Single", chunk_size: 100MB, dataset: {bytes: 2PB, fi
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [

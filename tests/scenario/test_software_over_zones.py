@@ -38,6 +38,7 @@ def test_servers_take_the_zones_in_turn_and_then_their_racks():
     assert spread_over_racks(racks, 7, zones=[0, 0, 0, 1, 2, 2]) == ("a0", "d0", "e0", "b0", "d1", "c0", "d2")
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3), st.integers(0, 4)), max_size=8), st.integers(1, 9), st.integers(0, 7))
 def test_no_zone_has_two_servers_more_than_another_with_room(racks: list[tuple[int, int]], count: int, place: int):
     machines = [[(zone, rack, number) for number in range(size)] for rack, (zone, size) in enumerate(racks)]

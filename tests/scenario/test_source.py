@@ -71,6 +71,7 @@ def test_an_alias_bomb_is_rejected(tmp_path: Path) -> None:
     assert "more than 100000 values, aliases (*name) expanded" in rejection_reason(write(tmp_path, "\n".join(lines)))
 
 
+@pytest.mark.slow
 def test_a_merge_key_bomb_is_rejected(tmp_path: Path) -> None:
     lines = ["x-a: &a {k: 1}"]
     for old, new in zip("abcdefgh", "bcdefghi", strict=True):

@@ -150,6 +150,7 @@ def test_rollout_removes_folder(site: Site, capsys: pytest.CaptureFixture[str]):
         site.check(commands, change, rejected=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_links_and_fifos_in_a_folder_are_rejected(site: Site, kind: str):
     folder = site.write(kind)
@@ -170,6 +171,7 @@ def test_links_and_fifos_in_a_folder_are_rejected(site: Site, kind: str):
         site.check([*readers(folder), *writer], path, rejected=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_links_beside_a_folder_are_rejected(site: Site, kind: str):
     folder = site.write(kind)

@@ -238,6 +238,7 @@ def test_code_on_an_axis_of_the_manifest_is_listed(hostile: dict[str, Path], cap
     assert not hostile["marker"].exists()
 
 
+@pytest.mark.slow
 def test_the_orders_of_a_rollout_folder_cannot_name_code(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     _, marker = with_code(tmp_path)
     arguments = ["dayu", "apply", str(tiny_rollout(tmp_path)), "-o", str(tmp_path), "-q", "--no-figures", "--step"]
@@ -262,6 +263,7 @@ def test_lint_checks_everything_else(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert parsed.config_hash == load(scenario).config_hash
 
 
+@pytest.mark.slow
 def test_code_is_announced_once_and_before_it_runs(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     scenario, _ = with_code(tmp_path)
     (tmp_path / "beside.py").write_text("import sys\nsys.stderr.write('running\\n')\n")
@@ -306,6 +308,7 @@ def test_ordinary_results_replay_anywhere_without_trust(name: str, traced: Path,
     assert invoke(["verify", str(run), str(study), "-q"]) == ExitCode.DONE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["base_dir", "data_dirs", "absolute", "parent", "link", "linked folder", "extends"])
 def test_a_file_outside_is_read_only_with_trust(
     way: str, traced: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
@@ -336,7 +339,6 @@ def test_a_file_outside_is_read_only_with_trust(
         assert set(verification["changed_files"]) <= {"manifest.json", resolved.name}
 
 
-@pytest.mark.fast
 def test_a_plan_cannot_point_at_a_scenario_outside(traced: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     study = feitian_sim.compare(traced, {"cluster.machine.cores": [1, 2]}, runs=2, output=tmp_path).directory
     (study / SOURCE).unlink()

@@ -36,6 +36,7 @@ def _kill_leader(cell: Any) -> None:
     next(master for master in cell.masters if master.term is not None).daemon.kill()
 
 
+@pytest.mark.slow
 def test_an_instance_moves_without_a_reboot_if_the_answer_to_its_switch_is_lost(monkeypatch: pytest.MonkeyPatch) -> None:
     harness = InstanceHarness()
     name = harness.run()
@@ -64,6 +65,7 @@ def test_an_instance_moves_without_a_reboot_if_the_answer_to_its_switch_is_lost(
     assert harness.controller.booted[name] == 1
 
 
+@pytest.mark.slow
 def test_the_file_that_a_snapshot_has_copied_is_deleted() -> None:
     harness = InstanceHarness()
     name = harness.run()
@@ -88,6 +90,7 @@ def test_the_files_of_a_dropped_table_are_deleted() -> None:
     assert not harness.pangu.truth.state().namespace.names_in_order("/odps/default/sales/")
 
 
+@pytest.mark.slow
 def test_upgraded_hosts_return_to_service_if_the_commands_of_the_last_master_are_lost(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -79,6 +79,7 @@ def test_partitions_that_share_a_file_read_their_own_parts_of_it():
     assert places == [("/a", True, 0), ("/a", True, 3000), ("/b", False, 0)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cell", "load", "partitions"),
     [(OtsCell, "kind: ycsb", 1), (OtsCell, "kind: ycsb", 2), (OssCell, "kind: objects, objects: 100, size: 1kB", 1)],

@@ -107,6 +107,7 @@ RULES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_alarms_are_those_of_the_definition(seed: int) -> None:
     draws = np.random.default_rng(seed)

@@ -76,6 +76,7 @@ def test_s2_an_agent_registers_and_sends_what_was_requested_and_nothing_else() -
     }
 
 
+@pytest.mark.slow
 def test_s3_another_master_has_every_subscription_once() -> None:
     platform, reported = _platform(
         "[{kind: machine-crash, at: 5s, duration: 1m, target: {leader: shennong.master}}]", "30s"
@@ -89,6 +90,7 @@ def test_s3_another_master_has_every_subscription_once() -> None:
     assert set(followed.values()) == {"shennong.monitor/1s,shennong.analysis"}
 
 
+@pytest.mark.slow
 def test_s4_an_alarm_is_pending_then_fires_and_ends_also_when_the_monitor_is_another() -> None:
     faults = """
   - {kind: process-kill, at: 4s, restart_after: 20s, target: {role: zhongkui.agent, machine: r1/m0}}

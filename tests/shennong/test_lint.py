@@ -32,6 +32,7 @@ def _rules(written: str) -> list[Rule]:
     return rules_in_force(load_text(written).scenario.shennong.rules, lambda key: pytest.fail(key))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("written", "message"),
     [

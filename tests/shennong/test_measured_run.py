@@ -13,6 +13,9 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
+pytestmark = pytest.mark.slow
+
+
 SCENARIO = """\
 name: measured
 duration: 40s
@@ -41,7 +44,6 @@ def platform(*, measured: bool, more: str = "") -> Platform:
     return build(load_text(SCENARIO + more, subsystems=tuple(table)))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "check: {profile: none}\n"])
 def test_accounts_change_nothing(more: str) -> None:
     """Nor do they where endpoints are traced for checkers."""
@@ -49,7 +51,6 @@ def test_accounts_change_nothing(more: str) -> None:
     assert plain.digest == measured.digest
 
 
-@pytest.mark.slow
 def test_what_machines_count_is_what_happened() -> None:
     """Machines draw 1 W for each busy core, and bulk transfers are counted by the class of their links."""
     built = platform(measured=True)
@@ -71,7 +72,6 @@ def test_what_machines_count_is_what_happened() -> None:
     assert of_workers == pytest.approx(180, abs=0.01)
 
 
-@pytest.mark.slow
 def test_processes_give_the_numbers_that_their_subsystem_declares() -> None:
     built = platform(measured=True)
     built.sim.run_until(30 * SECOND)

@@ -33,6 +33,7 @@ GIVEN: dict[str, dict[str, Any]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", RULES)
 def test_every_kind_keeps_the_contract(kind: str) -> None:
     check_alarm_rule(rule(kind, **GIVEN.get(kind, {})))

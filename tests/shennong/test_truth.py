@@ -174,6 +174,7 @@ def test_costs_are_per_second_and_machine() -> None:
     assert found["shennong.delivery_delay_s"] == pytest.approx(0.002)
 
 
+@pytest.mark.slow
 def test_pairs_are_those_of_a_comparison_of_all_with_all() -> None:
     """Against the definition itself, written as plainly as possible, on drawn faults and alarms."""
     draws = np.random.default_rng(7)
@@ -328,6 +329,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 def test_a_crash_alarm_on_a_live_machine_is_false() -> None:
     """Two crashes, and eight pauses that each silence a live machine for longer than the limit."""
     values = build(load_text(CRASHES_AND_PAUSES)).run().metrics
@@ -337,6 +339,7 @@ def test_a_crash_alarm_on_a_live_machine_is_false() -> None:
     assert values["shennong.recall_ratio"] == 1
 
 
+@pytest.mark.slow
 def test_outages_between_two_samples_are_missed() -> None:
     """Eleven outages of 15 s each move on by a quarter of a minute, so a sample sees every fourth."""
     values = build(load_text(SHORT_OUTAGES)).run().metrics

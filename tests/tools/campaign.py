@@ -11,6 +11,7 @@ import argparse
 import itertools
 import json
 import os
+import resource
 import traceback
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
@@ -21,7 +22,6 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.stored_results import hash_code
-from tests.tools.durations import read_cpu_s
 
 #: The result of one case, as JSON. ``cause`` is empty if it passed. The runner adds ``number`` and ``cpu_s``.
 Record = dict[str, Any]
@@ -30,6 +30,12 @@ CRASH = "crash"
 
 #: A worker is replaced after this many cases, before what they leave behind fills its address space.
 _CASES_PER_WORKER = 100
+
+
+def read_cpu_s() -> float:
+    """Return the CPU time of this process and of its finished children."""
+    usages = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    return sum(usage.ru_utime + usage.ru_stime for usage in usages)
 
 
 def parse_count(text: str) -> int:

@@ -20,9 +20,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests.support.paths import REPOSITORY
+from tests.tools.campaign import read_cpu_s
 from tests.tools.datasets import data_problems
 from tests.tools.digests import list_changed_scenarios
-from tests.tools.durations import read_cpu_s
 from tests.tools.examples import examples
 from tests.tools.on_request import ON_REQUEST
 

@@ -29,6 +29,7 @@ def _extend(path: Path, text: str) -> Path:
     return path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("addition", "reason"),
     [
@@ -63,6 +64,7 @@ def test_an_assessment_passes_only_if_a_design_meets_the_requirements(
     assert outcome_of(path, tmp_path).reasons == reasons
 
 
+@pytest.mark.slow
 def test_only_changed_or_failed_examples_run_again(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     def violate(*_: object) -> None:
         raise InvariantError("a chunk is lost")

@@ -60,6 +60,7 @@ def test_a_failed_step_does_not_stop_the_others_and_is_repeated_alone(checkout: 
     assert _check(checkout) == (0, [])
 
 
+@pytest.mark.slow
 def test_a_fix_makes_only_the_changed_scenarios_stale(checkout: Path, capsys: pytest.CaptureFixture[str]):
     _check(checkout)
     (checkout / "code.py").touch()

@@ -116,6 +116,7 @@ def test_the_azure_trace_has_the_published_counts(data_dir: Path) -> None:
     assert reading.requests[-1].arrive_ns == (known["span"][1] - known["span"][0]) * SECOND
 
 
+@pytest.mark.slow
 @pytest.mark.data("alibaba_dlrm2025", "trace_counts")
 def test_the_inference_services_have_the_published_counts(data_dir: Path) -> None:
     """Instances, those on hosts with GPUs, and those that were deleted."""
@@ -134,6 +135,7 @@ def test_the_pods_have_the_published_counts(data_dir: Path) -> None:
     assert all(request.gpu_thousandths < 1000 or request.gpu_thousandths % 1000 == 0 for request in reading.requests)
 
 
+@pytest.mark.slow
 @pytest.mark.data("opendc_vm", "trace_counts")
 def test_the_bitbrains_machines_have_the_published_counts(data_dir: Path) -> None:
     """Machines, and their fragments of demand."""

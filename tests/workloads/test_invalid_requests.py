@@ -25,7 +25,6 @@ CHECKS = REPOSITORY / "scenarios" / "check"
         ("ace", "pages", 4, {"502", "503", "504"}),
     ],
 )
-@pytest.mark.fast
 def test_all_invalid_requests_are_rejected_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
     loaded, answers = load(CHECKS / f"{check}.yaml"), []
     line = {"kind": "invalid-requests", "service": service, "think": "1ms"}

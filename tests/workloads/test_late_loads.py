@@ -18,6 +18,7 @@ def measure(text: str) -> dict[str, float]:
     return build(load_text(CLUSTER + text)).run().metrics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_reads_of_files(model: str):
     """Each of three disks positions for 12.7 ms about 20 / 3 times a second."""
@@ -31,6 +32,7 @@ def test_reads_of_files(model: str):
 READS = "kind: read, read_size: 1kB, arrival: {kind: constant, rate: 20/s}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(
     "loads",
@@ -47,6 +49,7 @@ def test_reads_that_end_early(model: str, loads: str):
     assert metrics["hardware.busiest_disk_ratio"] == pytest.approx(0.1, rel=0.25)
 
 
+@pytest.mark.slow
 def test_a_load_that_goes_on_does_not_dilute_the_rate_of_another_operation():
     writes = "kind: write, file_size: 1kB, arrival: {kind: constant, rate: 1/s}"
     metrics = measure(f"pangu: {{dataset: {{bytes: 30GB}}}}\nload: [{{{READS}, start: 5s, stop: 8s}}, {{{writes}}}]")
@@ -63,6 +66,7 @@ def test_a_stall_counts(model: str):
     assert 0 < metrics["pangu.read_bytes_per_s"] < 20e3 * 2 / 6 * 1.06
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("systems", "load", "metric"),
     [

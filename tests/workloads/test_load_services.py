@@ -80,6 +80,7 @@ load:
 """
 
 
+@pytest.mark.slow
 def test_n8_callers_follow_servers_that_move() -> None:
     ran = platform(DISCOVERY.format(balance="round-robin", move="3s", leave="1s"), "30s").run()
     moves = rows(ran, "kuafu.server_moved")
@@ -94,6 +95,7 @@ def test_n8_callers_follow_servers_that_move() -> None:
     assert min(counts["served"] for counts in served) > 50
 
 
+@pytest.mark.slow
 def test_n8_a_hasty_end_costs_retries_and_no_calls() -> None:
     ran = platform(DISCOVERY.format(balance="least-outstanding", move="3s", leave="0s"), "30s").run()
     assert not [call for call in rows(ran, "kuafu.call") if call["error"]]
@@ -239,6 +241,7 @@ def holdings(ran: RunResult) -> dict[str, list[tuple[float, float, int]]]:
     return {lock: sorted(spans) for lock, spans in found.items()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "faults",
     [
@@ -269,6 +272,7 @@ def test_locks_that_are_held_and_waited_for_at_the_end_are_measured() -> None:
     assert found["nuwa.lock_wait_s.max"] == pytest.approx(20, abs=1)
 
 
+@pytest.mark.slow
 def test_who_has_no_session_any_more_waits_for_a_lock_all_the_same() -> None:
     gone = "faults: [{kind: process-kill, at: 5s, target: {role: nuwa.server, mode: all}}]"
     found = platform(LOCKS.format(faults=gone), "40s").run().metrics

@@ -47,7 +47,6 @@ def test_every_load_with_an_arrival_has_a_shape() -> None:
     [READ, {"kind": "rpc"}, {"kind": "nuwa", "ratios": {"get": 1}}, {"kind": "attack"}],
     ids=lambda load: load["kind"],
 )
-@pytest.mark.fast
 def test_constant_arrivals_follow_the_shape(load: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     times_s, arrive = [], LoadDriver._arrive
     monkeypatch.setattr(LoadDriver, "_arrive", lambda self, n: (times_s.append(self._sim.now / SECOND), arrive(self, n)))
@@ -57,6 +56,7 @@ def test_constant_arrivals_follow_the_shape(load: dict[str, Any], monkeypatch: p
     assert np.histogram(times_s, EDGES)[0][first:] == pytest.approx(20 * MEANS[first:], abs=1)
 
 
+@pytest.mark.slow
 def test_poisson_arrivals_follow_the_shape_and_end_with_a_last_stage_of_zero() -> None:
     stages = [*SHAPE["stages"], {"at": "14s", "factor": 0}]
     ran = platform({"kind": "requests", "service": "1us", **SHAPE, "stages": stages}, 300, "poisson").run()

@@ -52,6 +52,7 @@ def test_everything_that_looks_like_a_mix_follows_the_rule(kind):
                 assert model.complete_mix({key: 1}) == dict.fromkeys(keys, 0) | {key: 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("setting", ["load[0].weights={payment: 1}", "load[0].weights.payment=1"])
 def test_the_resolved_scenario_has_only_the_named_transaction(setting):
     scenario = load_text(_TPCC, overrides=[setting]).scenario

@@ -101,6 +101,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES, VALUES)
 def test_the_encoding_is_read_as_what_was_written_and_differs_for_what_differs(one: object, other: object) -> None:
     assert decode(encode(one)) == one
@@ -126,6 +127,7 @@ PATTERNS = st.tuples(st.lists(NAMES, min_size=1, max_size=3), st.booleans()).map
 RESOURCES = ["s://" + "/".join(names) for length in (1, 2, 3, 4, 5) for names in product(("a", "b", "x"), repeat=length)]
 
 
+@pytest.mark.slow
 @given(PATTERNS, PATTERNS)
 @settings(max_examples=200, deadline=None)
 def test_a_pattern_lies_within_another_exactly_when_all_that_it_covers_is_covered(one: str, other: str) -> None:
@@ -164,6 +166,7 @@ GRANTS = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(GRANTS, min_size=1, max_size=3), st.sampled_from(["s://a", "s://a/b", "s://b/b", "s://a/b/c"]))
 @settings(max_examples=150, deadline=None)
 def test_z2_a_chain_that_is_good_permits_no_more_than_each_of_its_links(grants: list[Grant], resource: str) -> None:

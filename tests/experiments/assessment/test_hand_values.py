@@ -19,8 +19,6 @@ from feitian_sim.scenario import load
 from feitian_sim.scenario.design_rows import DESIGN_ROWS, PREFIX, split_row_name
 from tests.support.hand_cluster import COPY_S, DETECTION_S, write_scenario
 
-pytestmark = pytest.mark.fast
-
 
 class Case(NamedTuple):
     """A variant of the cluster, and the values of some rows by their names without the prefix."""

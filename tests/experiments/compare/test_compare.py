@@ -102,6 +102,7 @@ def test_intervals_hold_as_often_as_they_say():
     assert held / 400 == pytest.approx(0.95, abs=3 * math.sqrt(0.95 * 0.05 / 400))
 
 
+@pytest.mark.slow
 def test_bca_intervals_hold_about_as_often_as_they_say():
     draws, held = np.random.default_rng(8), 0
     for number in range(150):

@@ -135,6 +135,7 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
     assert "incident-left-out" in [warning.code for warning in study.diagnostics]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["pangu", "crush"])
 def test_growth_starts_from_the_listed_fill_of_each_disk(tmp_path: Path, placement: str) -> None:
     rows = [f"h{rack},r{rack},2,10GB,{'70% 30%' if rack == 0 else '40% 40%'}" for rack in range(6)]
@@ -217,6 +218,7 @@ def _create_reads(rate: str) -> dict[str, Any]:
     return {"kind": "read", "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": rate}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("loads", "stated", "budget"),
     [

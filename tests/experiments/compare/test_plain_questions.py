@@ -141,6 +141,7 @@ def test_an_import_keeps_the_names_of_its_osds(tmp_path: Path) -> None:
     assert (labels["b/b/d0"], labels["b/b/d1"]) == ("osd.1", "osd.11")
 
 
+@pytest.mark.slow
 def test_traces_controllers_and_surveys_know_the_names_of_disks(tmp_path: Path) -> None:
     (tmp_path / "failures.csv").write_text("time,host,disk\n2024-01-01T00:01:00,b,osd.3\n")
     trace = {"file": "failures.csv", "time_format": "iso", "columns": {"time": "time", "machine": "host", "disk": "disk"}}
@@ -158,6 +159,7 @@ def test_names_of_disks_are_distinct_and_fit_the_machine(tmp_path: Path, names: 
         load(_write(tmp_path, MACHINES.replace("osd.10", names)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hosts", [*"abcdef", ["a", "c", "e"]])
 def test_any_host_can_be_retired_where_masters_are_not_simulated(tmp_path: Path, hosts: str | list[str]) -> None:
     path = _write(tmp_path, operations=[{"kind": "machine-decommission", "at": "1m", "target": {"machine": hosts}}])

@@ -161,6 +161,7 @@ def test_every_expectation_has_a_row() -> None:
     assert any(line.count("ok ") == 3 and "✗" in line for line in lines)
 
 
+@pytest.mark.slow
 def test_a_difference_within_chance_is_marked() -> None:
     """b - a is (-2, +1, -2): a mean of -1 with a standard error of 1. c is half of a in each run."""
     compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (38, 43, 42)}, "c": {PRICE: (20, 21, 22)}})

@@ -74,6 +74,7 @@ def test_another_design_places_the_bytes_of_hdfs_afresh(tmp_path: Path, change: 
     assert not [warning for warning in loaded.warnings if "fill" in warning.message]
 
 
+@pytest.mark.slow
 def test_more_or_larger_disks_halve_the_fill_of_a_ceph_import(tmp_path: Path):
     lines = [
         "ID CLASS WEIGHT REWEIGHT SIZE RAW USE AVAIL %USE VAR PGS STATUS TYPE NAME",

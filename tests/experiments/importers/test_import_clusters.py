@@ -155,6 +155,7 @@ def test_a_report_gives_the_disks_and_layout_of_its_largest_pool(imported: Impor
     assert scenario.pangu.placement == {"kind": "crush", "groups": 16, "balancer": False, "map": "scenario.crush.json"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [("--pool", "fast"), ("--pool", "1"), ("--device-class", "ssd")])
 def test_another_pool_has_its_own_disks(imported: Import, options: tuple[str, str]):
     scenario = imported("ceph", report(), *options)
@@ -162,6 +163,7 @@ def test_another_pool_has_its_own_disks(imported: Import, options: tuple[str, st
     assert scenario.pangu.dataset.bytes == pytest.approx(TIB / 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("steps", "size", "expected"),
     [
@@ -184,6 +186,7 @@ def test_rules_become_limits(imported: Import, steps: str, size: int, expected: 
     assert (limits(scenario), scenario.pangu.redundancy) == (expected, f"rs-4-{size - 4}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("site", ["datacenter", "room", "building"])
 def test_a_stretch_rule_with_two_takes_has_two_copies_in_each_site(imported: Import, site: str):
     steps = "take east~hdd", "chooseleaf_firstn 2 host", "emit", "take west~hdd", "chooseleaf_firstn 2 host"
@@ -197,6 +200,7 @@ def test_a_rule_for_one_site_keeps_only_its_disks(imported: Import):
     assert scenario.pangu.dataset.bytes == pytest.approx(6 * TIB / 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("profile", "size", "expected"),
     [
@@ -225,6 +229,7 @@ def test_out_and_weightless_osds_are_left_out_and_down_ones_kept(imported: Impor
     assert scenario.pangu.dataset.bytes == pytest.approx(6 * TIB / 3)
 
 
+@pytest.mark.slow
 def test_a_report_from_before_device_classes(imported: Import):
     dump = report("take default", "chooseleaf_firstn 0 host")
     for rule in dump["crushmap"]["rules"]:
@@ -422,6 +427,7 @@ def test_a_large_cluster_keeps_its_chunk_size_and_cost_of_repair(imported: Impor
     assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (1 << 27, 1_500_000_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "dump"), [("ceph", report()), ("hdfs", THREE.replace("10.0.0.0", "1e3"))], ids=["ceph", "hdfs"]
 )
@@ -436,6 +442,7 @@ def test_the_scenario_loads_with_the_uncommented_example(imported: Import, kind:
     assert re.fullmatch(r"h\d+" if kind == "ceph" else "1e3", *edited.faults[2].target.machine)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("version", "balancer"), [("14.2.22", False), ("16.2.15", True)])
 def test_a_report_without_fills_has_the_balancer_of_its_release(imported: Import, version: str, balancer: bool | None):
     assert imported("ceph", report() | {"version": version}).pangu.placement.get("balancer") is balancer
@@ -445,6 +452,7 @@ def read_account() -> str:
     return " ".join(line.lstrip("# ") for line in Path("scenario.yaml").read_text().splitlines())
 
 
+@pytest.mark.slow
 def test_a_report_gives_the_object_size(imported: Import):
     dump = report()
     counters = {"num_objects": 1 << 25}
@@ -454,6 +462,7 @@ def test_a_report_gives_the_object_size(imported: Import):
     assert list_survival(load("scenario.yaml"))["machine"].unit_count == 12
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "dump"), [("ceph", report()), ("ceph", tree()), ("hdfs", THREE)], ids=range(3))
 def test_an_import_says_what_it_assumes_about_objects(imported: Import, kind: str, dump: Any):
     imported(kind, dump)
@@ -466,11 +475,13 @@ def test_the_blocks_of_datanodes_give_their_mean_size(imported: Import):
     assert imported("hdfs", dfsadmin(Live=nodes)).pangu.dataset.file_size.expected() == 2_000_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("pool", "pause_ns"), [("big", 100_000_000), ("fast", 0)])
 def test_only_a_pool_on_hard_disks_pauses_after_each_object(imported: Import, pool: str, pause_ns: int):
     assert imported("ceph", report(), "--pool", pool).pangu.repair.dispatch_cost == pause_ns
 
 
+@pytest.mark.slow
 def test_a_coded_pool_keeps_its_stripe_unit(imported: Import):
     dump = report(size=6, profile={"k": "4", "m": "2"})
     imported("ceph", dump)

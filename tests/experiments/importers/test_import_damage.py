@@ -63,6 +63,7 @@ def test_holes_in_coded_groups_are_valid_wherever_pieces_are_listed(tmp_path: Pa
     assert any("the groups of num_pg_by_osd" in line for line in imported.read)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "value", "named"),
     [
@@ -87,6 +88,7 @@ def test_damage_refuses_only_the_pool_that_needs_it(tmp_path: Path, path: tuple[
     assert named in str(error.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "value", "named"),
     [
@@ -124,6 +126,7 @@ def test_a_min_size_equal_to_the_size_blocks_requests_after_one_loss(tmp_path: P
     assert (machines.tolerated, machines.tolerated_available) == (1, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prompt", PROMPTS)
 def test_a_prompt_may_surround_a_pasted_dump(tmp_path: Path, prompt: str):
     machines = import_dump(PLAIN_TREE, tmp_path).machines

@@ -103,6 +103,7 @@ def test_the_default_rule_of_ceph_takes_every_class():
     assert (scenario.cluster.server_count, "--device-class" in opening) == (3, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("create", [create_hdfs, create_tree])
 @pytest.mark.parametrize(
     ("fills", "redundancy"),

@@ -76,6 +76,7 @@ def create_degraded_report() -> Any:
     }
 
 
+@pytest.mark.slow
 def test_the_first_line_names_what_is_down_and_verdicts_are_once_healed(screen: Screen) -> None:
     text = screen("ceph", create_degraded_report())
     assert all(word in text.splitlines()[0] for word in ("pool data", "hdd", "down (osd.4)"))
@@ -175,6 +176,7 @@ def test_hdfs_opens_with_dead_nodes_and_unhealthy_blocks(screen: Screen, under_r
     assert ("once healed" in text) == bool(under_replicated)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, 1, 6])
 def test_each_opening_line_agrees_with_the_generator(screen: Screen, seed: int) -> None:
     generated = generate_report(seed)

@@ -90,6 +90,7 @@ def _divergence(found: Diff) -> Divergence:
     return found.divergence
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("events", [("lines", "lines"), ("checkpoints", "lines"), ("checkpoints", "checkpoints")])
 def test_equal_runs_are_the_same(made: Made, events: tuple[str, str]) -> None:
     found = diff(made(events[0]), made(events[1]))
@@ -97,6 +98,7 @@ def test_equal_runs_are_the_same(made: Made, events: tuple[str, str]) -> None:
     assert (found.runs, found.run, found.divergence, found.fact, found.remarks) == (1, None, None, None, ())
 
 
+@pytest.mark.slow
 def test_keeping_the_events_changes_no_digest(made: Made) -> None:
     digests = {
         json.loads((made(events) / "manifest.json").read_text())["digest"] for events in ("", "checkpoints", "lines")
@@ -104,6 +106,7 @@ def test_keeping_the_events_changes_no_digest(made: Made) -> None:
     assert len(digests) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plain", ["lines", "checkpoints"])
 def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     made: Made, changed: Callable[..., Path], plain: str
@@ -132,6 +135,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     assert divergence.common.compared == every[divergence.number - 1].compared
 
 
+@pytest.mark.slow
 def test_an_event_with_another_outcome_is_named_with_the_fact(made: Made, changed: Callable[..., Path]) -> None:
     found = diff(made(), changed("_served", _reports_more))
     divergence = _divergence(found)
@@ -177,6 +181,7 @@ def test_the_last_common_event_may_lie_before_the_window(
     assert found.common is not None
 
 
+@pytest.mark.slow
 def test_a_run_that_ended_earlier_has_no_event_there(made: Made) -> None:
     whole, half = made(), made(overrides=("duration=10s",))
     divergence = _divergence(diff(whole, half))
@@ -185,17 +190,20 @@ def test_a_run_that_ended_earlier_has_no_event_there(made: Made) -> None:
     assert divergence.common.time_ns <= 10 * 10**9
 
 
+@pytest.mark.slow
 def test_what_cannot_be_repeated_is_rejected(made: Made, changed: Callable[..., Path]) -> None:
     other = changed("_arrive", _draws_once_more, events="checkpoints")
     with pytest.raises(EnvironmentFailure, match="cannot be repeated"):
         diff(made(), other)
 
 
+@pytest.mark.slow
 def test_what_was_made_without_events_is_rejected(made: Made) -> None:
     with pytest.raises(EnvironmentFailure, match="without its events: run it again with --events or --event-lines"):
         diff(made(), made(""))
 
 
+@pytest.mark.slow
 def test_a_broken_file_is_rejected(made: Made) -> None:
     folder = made()
     (folder / "runs/base/run=0000" / CHECKPOINTS).write_bytes(b"nothing")
@@ -213,7 +221,6 @@ def _command(*arguments: object) -> ExitCode:
     return invoke(["diff", "-q", *map(str, arguments)])
 
 
-@pytest.mark.fast
 def test_the_command_says_the_same_or_where(
     made: Made, changed: Callable[..., Path], capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -227,6 +234,7 @@ def test_the_command_says_the_same_or_where(
     assert "first fact in B    hardware.request(" in shown
 
 
+@pytest.mark.slow
 def test_the_command_answers_in_json(
     made: Made, changed: Callable[..., Path], capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -238,6 +246,7 @@ def test_the_command_answers_in_json(
     assert document["fact"]["second"] == {**document["fact"]["second"], "kind": "test.happened", "values": ["30"]}
 
 
+@pytest.mark.slow
 def test_the_command_rejects_with_exit_code_2(made: Made, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     plain = made()
     for other in (tmp_path / "absent", made(""), made(overrides=("name=other",))):
@@ -247,6 +256,7 @@ def test_the_command_rejects_with_exit_code_2(made: Made, tmp_path: Path, capsys
         assert shown.err.startswith("feitian: ")
 
 
+@pytest.mark.slow
 def test_run_stores_events_when_asked(queue: Path, tmp_path: Path) -> None:
     for arguments, stored in (([], []), (["--events"], [CHECKPOINTS]), (["--event-lines"], [CHECKPOINTS, LINES])):
         output = tmp_path / f"run{len(arguments)}{len(stored)}"
@@ -267,6 +277,7 @@ def _journal(numbers: list[int], every: int) -> EventRecorder:
     return recorder
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 6), max_size=30), st.lists(st.integers(0, 6), max_size=30), st.integers(1, 7), st.data())
 def test_bisection_finds_what_a_look_at_every_event_finds(
     first: list[int], second: list[int], every: int, data: st.DataObject

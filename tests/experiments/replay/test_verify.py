@@ -22,6 +22,9 @@ from feitian_sim.experiments.runs.run_folder import finished_runs
 from tests.conftest import REPOSITORY
 from tests.support.studies import run, study, sweep
 
+pytestmark = pytest.mark.slow
+
+
 AXES = {"cluster.machine.cores": ("1", "2")}
 UNCOMPARED = EXECUTION_ENTRIES | COST_ENTRIES
 
@@ -95,7 +98,6 @@ def _list_unnoticed_changes(original: Path, copy: Path, tried: set[tuple[str, ..
                 yield f"{name}: {change.__name__}"
 
 
-@pytest.mark.slow
 def test_every_file_and_every_entry_is_compared(queue: Path, tmp_path: Path) -> None:
     tried: set[tuple[str, ...]] = set()
     for kind, options in (("run", {"events": "lines"}), ("sweep", {"axes": AXES})):

@@ -63,7 +63,6 @@ def test_a_failed_write_leads_back_to_the_power_of_the_rack_and_its_line(writes:
     assert found.lines()[-1].time_s == 10.0
 
 
-@pytest.mark.fast
 def test_a_write_that_never_ended_leads_back_to_what_it_waited_for(tmp_path: Path) -> None:
     (tmp_path / "writes.yaml").write_text(SCENARIO.replace("duration: 30s", "duration: 11s"))
     results = run(tmp_path / "writes.yaml", output=tmp_path).directory
@@ -115,6 +114,7 @@ def test_each_run_of_a_sweep_can_be_asked(queue: Path, tmp_path: Path) -> None:
         why(tmp_path / "out", "fact", "hardware.request:5", 2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("requested", "name", "message"),
     [

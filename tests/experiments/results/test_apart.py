@@ -96,6 +96,7 @@ def test_the_names_say_which_is_which(queue: Path, tmp_path: Path) -> None:
     assert len(list(out.iterdir())) == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["mine.py", "beside.py"])
 def test_a_changed_policy_or_what_it_imports_is_another_input(placed: Path, tmp_path: Path, file: str) -> None:
     before = load(placed).result_name
@@ -134,6 +135,7 @@ def test_sweeps_of_other_seeds_or_policies_stand_apart(placed: Path, tmp_path: P
         assert verify(first).ok
 
 
+@pytest.mark.slow
 def test_a_result_is_verified_with_what_its_policy_imported(placed: Path, tmp_path: Path) -> None:
     done = feitian_sim.run(placed, output=tmp_path / "results")
     (tmp_path / "beside.py").unlink()

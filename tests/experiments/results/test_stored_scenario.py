@@ -64,6 +64,7 @@ def test_a_run_of_a_core_workload_verifies(name: str, tmp_path: Path) -> None:
     assert invoke(["verify", str(folder), "-q"]) == ExitCode.DONE
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "settings",
     [
@@ -101,6 +102,7 @@ def test_the_options_of_a_custom_alarm_rule_are_stored(tmp_path: Path) -> None:
     assert from_resolved(source).scenario == source.scenario
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("check", ["{}", "{converge: 5s}"])
 def test_a_check_of_the_resolved_text_waits_as_long(check: str) -> None:
     """The default of converge, 5s, grows to three times Pangu's timeout of 15m; a written 5s stays."""
@@ -142,6 +144,7 @@ def test_a_workload_that_its_keys_replace_gets_a_warning() -> None:
     assert warning.message.startswith("load[0].workload has no effect")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "setting",
     ["load[0].workload=c", "cluster.machine.cores=16", "pangu.repair={rate: 5MB/s}", "pangu.redundancy=null", "load=[]"],

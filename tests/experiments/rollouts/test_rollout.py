@@ -47,6 +47,7 @@ def test_a_rollout_step_by_step_is_the_automatic_one(source: Source):
     assert last.kept.digest == automatic.kept.digest
 
 
+@pytest.mark.slow
 def test_a_run_ends_at_a_gate_without_an_answer_and_can_be_verified(source: Source):
     found = step(source)
     assert found.experiment is not None
@@ -56,6 +57,7 @@ def test_a_run_ends_at_a_gate_without_an_answer_and_can_be_verified(source: Sour
     assert verify.verify(found.folder / found.kept.results).ok
 
 
+@pytest.mark.slow
 def test_results_up_to_a_gate_give_way_to_those_beyond_it(source: Source):
     before = step(source)
     after = step(source, "go")
@@ -63,6 +65,7 @@ def test_results_up_to_a_gate_give_way_to_those_beyond_it(source: Source):
     assert (after.folder / after.kept.results).exists()
 
 
+@pytest.mark.slow
 def test_answers_end_a_rollout(source: Source):
     step(source)
     stopped = step(source, "stop", "go")
@@ -77,6 +80,7 @@ def test_a_pause_lasts_until_the_end_of_the_run_and_then_the_rollout_can_continu
     assert outcomes(step(source, "go", "go")) == ["done"]
 
 
+@pytest.mark.slow
 def test_a_scenario_may_have_the_first_answers(source: Source):
     source.file.write_text(
         TEXT.replace("  strategy:", "  manual_approval: true\n  answers: [go]\n  strategy:"), encoding="utf-8"
@@ -87,6 +91,7 @@ def test_a_scenario_may_have_the_first_answers(source: Source):
     assert outcomes(step(source, "go")) == ["done"]
 
 
+@pytest.mark.slow
 def test_a_rollback_answers_the_open_gate(source: Source):
     step(source)
     found = roll_back(source, None, None)
@@ -105,6 +110,7 @@ def test_a_rollback_after_the_end_is_a_new_order(source: Source):
     assert found.kept.rollouts[1].started_s > 60
 
 
+@pytest.mark.slow
 def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
     text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
         "strategy: {", "strategy: {on_alarm: stop, "
@@ -115,6 +121,7 @@ def test_a_version_without_a_rollback_is_not_rolled_back(source: Source):
         roll_back(source, None, None)
 
 
+@pytest.mark.slow
 def test_the_status_simulates_nothing(source: Source, monkeypatch: pytest.MonkeyPatch):
     found = step(source)
     monkeypatch.setattr("feitian_sim.experiments.rollouts.rollout.run_study", None)
@@ -122,6 +129,7 @@ def test_the_status_simulates_nothing(source: Source, monkeypatch: pytest.Monkey
     assert load_rollout(Source(found.folder)).kept == found.kept
 
 
+@pytest.mark.slow
 def test_a_folder_of_another_scenario_is_rejected(source: Source):
     step(source)
     source.file.write_text(TEXT.replace("1m", "50s").replace("100%", "50%"), encoding="utf-8")
@@ -130,6 +138,7 @@ def test_a_folder_of_another_scenario_is_rejected(source: Source):
             command(source)
 
 
+@pytest.mark.slow
 def test_an_automatic_rollout_can_be_changed_and_run_again(source: Source):
     """Its folder has nothing that the operator has said."""
     apply(source, (), None, None, request=False)

@@ -47,17 +47,20 @@ def test_the_manifest_reports_where_it_comes_from(queue: Path, tmp_path: Path) -
         assert file_hash(done.directory / name) == about["sha256"]
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_digest_and_another_seed_another(queue: Path, tmp_path: Path) -> None:
     digests = [run(queue, output=tmp_path / "results", seed=seed).digest for seed in (1, 1, 2)]
     assert digests[0] == digests[1] != digests[2]
 
 
+@pytest.mark.slow
 def test_the_folder_is_named_by_the_configuration(queue: Path, tmp_path: Path) -> None:
     plain = run(queue, output=tmp_path / "results")
     assert run(queue, output=tmp_path / "results").directory == plain.directory
     assert run(queue, output=tmp_path / "results", overrides=("duration=10s",)).directory != plain.directory
 
 
+@pytest.mark.slow
 def test_runs_are_substreams_with_an_interval_over_them(queue: Path, tmp_path: Path) -> None:
     done = run(queue, output=tmp_path / "results", runs=3)
     digests = [record.digest for record in done.records]
@@ -117,6 +120,7 @@ def _interrupting_in_run(number: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(running, "run_once", interrupted)
 
 
+@pytest.mark.slow
 def test_an_interruption_keeps_finished_runs_apart(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     whole = run(queue, output=tmp_path / "results", runs=5).directory
     # The runs of the same code would be reused.
@@ -185,6 +189,7 @@ def test_verify_repeats_a_folder_and_sees_what_was_changed(queue: Path, tmp_path
     assert not found.ok
 
 
+@pytest.mark.slow
 def test_verify_sees_another_digest(queue: Path, tmp_path: Path) -> None:
     done = run(queue, output=tmp_path / "results")
     manifest = json.loads((done.directory / "manifest.json").read_text())

@@ -56,6 +56,7 @@ def test_a_withheld_value_is_reported_only_if_the_answer_uses_it(used: tuple[str
     assert len(group_diagnostics([Basis("", (Path(),), used)], {Path(): create_record([withheld])})) == count
 
 
+@pytest.mark.slow
 def test_the_runs_that_end_without_a_leader_are_counted(tmp_path: Path) -> None:
     results = feitian_sim.run(NO_LEADER, output=tmp_path, jobs=1)
     crashes = results.facts("faults.started")

@@ -310,6 +310,7 @@ def test_other_code_keeps_the_earlier_results_beside_the_new_ones(
     assert not killed.items() & _done_times(folder).items()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", EVERY_KIND)
 def test_a_diagnostic_of_the_last_task_reaches_every_renderer(
     kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch

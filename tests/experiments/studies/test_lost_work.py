@@ -135,6 +135,7 @@ def test_a_file_that_is_edited_during_the_study_counts_as_the_users(queue: Path,
     assert [Path(name).name for name in list_user_files(folder)] == ["segments.csv"]
 
 
+@pytest.mark.slow
 def test_a_finished_result_of_other_code_is_kept(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = run(queue, output=tmp_path / "out").directory
     before = file_hashes(folder)
@@ -181,6 +182,7 @@ def test_a_resumed_comparison_reaches_its_precision(tmp_path: Path, monkeypatch:
     assert warning.startswith("the precision of 20 % was not reached in 6 runs")
 
 
+@pytest.mark.slow
 def test_options_on_results_folders_apply_or_are_rejected(
     queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -198,6 +200,7 @@ def test_lint_takes_settings(queue: Path) -> None:
     assert invoke(["lint", str(queue), "--set", "cluster.racks=0"]) == ExitCode.REJECTED
 
 
+@pytest.mark.slow
 def test_a_sweep_shows_intervals(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["sweep", str(queue), "--runs", "2", "--set", f"show=[{MEAN}]", "-o", str(tmp_path), *QUIET]
     for axis in ("question=a,b", "load[0].service.mean=1ms,2ms"):

@@ -63,6 +63,7 @@ def test_an_edited_input_of_a_plugin_takes_effect(
         assert verify(result.directory).ok
 
 
+@pytest.mark.slow
 def test_a_plugin_that_only_computes_is_reused_with_the_same_libraries(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -109,6 +110,7 @@ def test_studies_with_the_shipped_plugins_can_be_resumed(scenarios: Path) -> Non
     assert {find_unhashed_input(path) for path in scenarios.rglob("*.py")} == {""}
 
 
+@pytest.mark.slow
 def test_fresh_simulates_again(queue: Path, tmp_path: Path) -> None:
     output = tmp_path / "out"
     done = run(queue, output=output).directory / "runs/base/run=0000/DONE"
@@ -122,6 +124,7 @@ def test_fresh_simulates_again(queue: Path, tmp_path: Path) -> None:
     assert len(list(output.iterdir())) == 1
 
 
+@pytest.mark.slow
 def test_resume_keeps_another_study_with_a_related_name(queue: Path, tmp_path: Path) -> None:
     paper = Path(shutil.copytree(sweep(queue, axes=AXES, output=tmp_path).directory, tmp_path / "mine/paper"))
     (paper / "notes.md").write_text("text")
@@ -133,12 +136,14 @@ def test_resume_keeps_another_study_with_a_related_name(queue: Path, tmp_path: P
     assert list_files(paper) == list_files(single.directory)
 
 
+@pytest.mark.slow
 def test_resume_continues_the_study_that_it_was_given(queue: Path, tmp_path: Path) -> None:
     swept = sweep(queue, axes=AXES, output=tmp_path)
     shutil.copytree(run(queue, output=tmp_path).directory, f"{swept.directory}.interrupted")
     assert feitian_sim.resume(swept.directory).digest == swept.digest
 
 
+@pytest.mark.slow
 def test_added_files_stay_in_place(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     folder = run(queue, output=tmp_path).directory
     names = [".draft.partial", "comparison.csv", "figures/mine.svg", "notes.md", "runs/base/run=0000/analysis.ipynb"]
@@ -155,11 +160,13 @@ def test_added_files_stay_in_place(queue: Path, tmp_path: Path, capsys: pytest.C
     assert list_files(folder) == names
 
 
+@pytest.mark.slow
 def test_a_file_that_is_added_during_a_study_survives_a_repeat(queue: Path, tmp_path: Path) -> None:
     sweep(queue, axes=AXES, output=tmp_path, listener=lambda _: (next(tmp_path.glob(".*.partial")) / "notes.md").touch())
     assert (sweep(queue, axes=AXES, output=tmp_path).directory / "notes.md").exists()
 
 
+@pytest.mark.slow
 def test_an_interrupted_fresh_study_does_not_return_to_the_old_runs(
     queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -173,6 +180,7 @@ def test_an_interrupted_fresh_study_does_not_return_to_the_old_runs(
     assert "1 of 2 runs were finished before" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_plugins_under_a_relative_path_do_not_share_modules(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for name, timeout_s in (("a", 8), ("b", 20)):

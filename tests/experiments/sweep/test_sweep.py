@@ -58,6 +58,7 @@ def test_several_processes_leave_what_one_leaves(queue: Path, tmp_path: Path):
     assert done == ["run=0000"] * 6 + ["run=0001"] * 6
 
 
+@pytest.mark.slow
 def test_a_point_is_the_run_that_its_values_would_give_alone(queue: Path, tmp_path: Path):
     """Common random numbers: the seed is one, and an axis changes nothing but its key."""
 
@@ -94,6 +95,7 @@ def test_an_expectation_is_evaluated_at_every_point(queue: Path, tmp_path: Path,
     assert row.index("✗") < row.index(" ok ")
 
 
+@pytest.mark.slow
 def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_path: Path):
     import pandas as pd
 
@@ -135,6 +137,7 @@ def test_a_sweep_draws_each_row_that_differs(queue: Path, tmp_path: Path, capsys
     assert all(float(row["low"]) <= float(row["y"]) <= float(row["high"] or "inf") for row in rows)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("axes", "reason"),
     [
@@ -196,6 +199,7 @@ def test_what_cannot_be_swept_is_rejected_before_anything_runs(queue: Path, tmp_
     assert not list(tmp_path.rglob("DONE"))
 
 
+@pytest.mark.slow
 def test_a_dry_run_counts_and_runs_nothing(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     axis = "cluster.machine.cores=1,2,4"
     assert invoke(["sweep", str(queue), "--set", axis, "--dry-run", "--runs", "5", "-o", str(tmp_path)]) == ExitCode.DONE

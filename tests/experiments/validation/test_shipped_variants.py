@@ -19,6 +19,7 @@ def is_large(scenario: Scenario) -> bool:
     return scenario.cluster.server_count > MAX_LINTED_SERVERS
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("large_machine")
 @pytest.mark.parametrize("path", PATHS, ids=lambda path: path.stem)
 def test_every_variant_of_a_validation_loads(path: Path):

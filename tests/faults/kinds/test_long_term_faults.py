@@ -56,6 +56,7 @@ def test_a_histogram_has_its_weights_and_is_even_between_its_edges():
     assert downtime.expected() == pytest.approx(10.5 * MINUTE)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("age", "hazard"), [("0s", 0.5), ("2year", 0.1), ("2.5year", 0.55)])
 def test_disks_fail_at_the_rate_of_their_age(age, hazard):
     fault = {"kind": "disk-fail", "distribution": BATHTUB, "age": age, "replace_after": None, "target": MACHINES}

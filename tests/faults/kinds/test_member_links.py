@@ -77,6 +77,7 @@ def test_a_link_that_cannot_exist_is_rejected(rest: str, error: str) -> None:
         load_text(f"{HEAD}nuwa: {{servers: 1}}\nfaults: [{{{LINK}, {rest}}}]")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("needs_disk", [False, True])
 def test_writers_notice_a_stalled_disk_only_if_the_leader_needs_it(needs_disk: bool) -> None:
     text = (

@@ -94,6 +94,7 @@ def test_a_message_that_is_never_sent_is_not_affected() -> None:
 # --- by chance ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "effect"),
     [
@@ -135,6 +136,7 @@ def test_jitter_is_added_up_to_its_bound() -> None:
     assert 4 * MILLISECOND < delays[-1] <= 5 * MILLISECOND
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("burst", [1, 4])
 def test_losses_come_in_bursts_of_the_mean_length(burst: int) -> None:
     harness = MessageHarness(inject("loss", loss="20%", burst=burst, named=True))

@@ -40,6 +40,7 @@ ecs:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pause_ms", [700, 2000])
 @pytest.mark.parametrize(
     ("role", "kind", "field"),

@@ -36,6 +36,7 @@ def published(data_dir: Path, cluster: ClusterConfig = CLUSTER, **fields: Any) -
     return read_trace(TraceConfig.model_validate(fields), unit, cluster, None, [data_dir])
 
 
+@pytest.mark.slow
 @pytest.mark.data("alibaba_ssd_tickets", "hpc_disk_failures", "lanl_node_failures")
 @PUBLISHED
 def test_kept_and_dropped_add_up_to_the_published_count(
@@ -50,6 +51,7 @@ def test_kept_and_dropped_add_up_to_the_published_count(
     )
 
 
+@pytest.mark.slow
 @pytest.mark.data("alibaba_ssd_tickets", "hpc_disk_failures", "lanl_node_failures")
 @PUBLISHED
 def test_a_cluster_with_room_gives_each_published_rack_its_own(

@@ -68,6 +68,7 @@ CASES: dict[str, tuple[list[Any], dict[str, Any], str]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", CASES)
 def test_both_models_agree(case: str, tmp_path: Path):
     loads, keys, metric = CASES[case]
@@ -80,6 +81,7 @@ def test_both_models_agree(case: str, tmp_path: Path):
         assert ours[name] == pytest.approx(theirs[name], rel=0.05, abs=0.05 * name.endswith("mean")), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_pangu", [False, True])
 def test_the_same_job_masters_time_out_on_a_lost_nuwa_server(has_pangu: bool, tmp_path: Path):
     loads = [job(f"j{number}", f"{50 + 8 * number}s", {"t": task(1, "1s")}) for number in range(10)]
@@ -134,6 +136,7 @@ def draw_scenario(seed: int, folder: Path) -> Path:
     return write(folder, loads, (3, 3), faults=faults, fuxi={"schedule": schedule}, duration="1h", sample_every="10m")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 45), marks=pytest.mark.slow)], ids=str)
 def test_every_instance_of_random_jobs_succeeds_once_and_all_resources_return(seeds: range, tmp_path: Path):
     for seed in seeds:

@@ -39,6 +39,7 @@ def measure(tasks: dict[str, Any], *settings: str, **sections: Any) -> dict[str,
     return build(describe(tasks, *settings, **sections)).run().metrics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "overhead"),
     [((), 3), (("pangu.redundancy=rs-4-2", "pangu.coding.on_write=true"), 1.5), (("pangu.max_pieces=100",), 3)],
@@ -53,6 +54,7 @@ def test_every_byte_is_moved_once_and_only_the_stored_output_stays(settings, ove
     assert sum(disk.used_bytes for disk in platform.pangu.disks) == 4.5 * GIB * overhead
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_an_input_by_size_is_read_where_it_lies(model):
     metrics = measure({"scan": SCAN}, f"pangu.model={model}", f"fuxi.model={model}", "duration=30s")
@@ -76,6 +78,7 @@ def test_a_consumer_finds_lost_outputs_that_are_not_in_its_sample():
     assert result.metrics["fuxi.job_completion_s.count"] == 1
 
 
+@pytest.mark.slow
 def test_a_missing_piece_is_rebuilt_from_four():
     fault = {"kind": "disk-fail", "at": "0s", "target": {"disk": "r5/m0/d0"}}
     loaded = describe(
@@ -148,6 +151,7 @@ def test_lint_warns_of_a_slow_scenario_in_either_model(model, remedy):
         assert sum("CPU minutes" in str(warning) and remedy in str(warning) for warning in loaded.warnings) == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_advancing_a_worker_in_one_step_changes_no_result(seed, monkeypatch):
     task = {"instances": 150, "time": {"kind": "exponential", "mean": "5s"}, "resources": {"cpu": 8, "memory": "1GB"}}
@@ -171,6 +175,7 @@ def test_advancing_a_worker_in_one_step_changes_no_result(seed, monkeypatch):
     assert short.sim.event_count < full.sim.event_count - 200
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("dataset", "count"), [("512MiB", 1), ("4GiB", 0)])
 def test_a_repair_of_few_dispatch_costs_beside_jobs_warns(dataset, count):
     """A disk holds 3 or 24 replicas, and three slots copy one in 3.2 s each. The limit is 1.9 s / 15 % = 12.7 s."""

@@ -32,6 +32,7 @@ def run(faults: list[str], *overrides: tuple[str, str]) -> tuple[dict[str, float
     return dict(result.metrics), result.tables
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("faults", "lost"),
     [([MASTER], 0), ([WORKERS], 4), ([MASTER, WORKERS], 4), ([WORKERS, KILL % ("25s", "jobmaster")], 4)],

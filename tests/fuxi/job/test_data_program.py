@@ -16,6 +16,9 @@ from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.kernel import GIB, MIB, MILLISECOND, SECOND, SimulatedError
 from tests.support.fuxi.job_harness import JobHarness
 
+pytestmark = pytest.mark.slow
+
+
 ONE = (1000, 2 * GIB, 0)
 TEXT = [f"word{number * number % 97}" for number in range(4000)]
 

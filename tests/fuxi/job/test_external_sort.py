@@ -33,6 +33,7 @@ def _sort(items: list[int], fan_in: int) -> tuple[list[int], int]:
     return list(merge(*(run for _, run in waiting))), written
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fan_in", [2, 3, 10])
 def test_a_sort_spills_what_a_real_merge_sort_writes(fan_in: int) -> None:
     """For 1 to 120 runs."""

@@ -20,6 +20,7 @@ def _at_a_time(run: Any) -> dict[str, int]:
     return {job.split(".")[0]: count for job, count in last.groupby("job").size().items()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "instances"),
     [

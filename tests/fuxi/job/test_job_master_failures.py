@@ -169,6 +169,7 @@ def test_f10_after_a_restart_exactly_the_unfinished_run_again(m: int, rest: str)
     assert len(world.committed) == n
 
 
+@pytest.mark.slow
 def test_f10_kills_at_any_moment_leave_a_job_that_ends_right() -> None:
     """Killed again and again, at every 50 ms, the job still commits every instance once."""
     for step in range(1, 60):

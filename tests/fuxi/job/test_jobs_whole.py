@@ -41,6 +41,7 @@ def _job(harness: JobHarness) -> dict[str, object]:
     return ended
 
 
+@pytest.mark.slow
 def test_f6_a_job_runs_through_the_whole_cell() -> None:
     """Submitted, started by a Tubo, its instances run and commit, its end is known to the client."""
     harness = JobHarness()
@@ -84,6 +85,7 @@ def test_f6_short_instances_go_in_batches() -> None:
     assert all(row["time_s"] - row["started_s"] == pytest.approx(1.0, abs=0.01) for row in rows)
 
 
+@pytest.mark.slow
 def test_f9_a_worker_that_becomes_slow_hands_back_what_it_has_not_started() -> None:
     """Of its batch only the instance that it runs is held up; the others run elsewhere."""
     harness = JobHarness(jobs={"batch": "10s", "backup": {"enabled": False}})
@@ -140,6 +142,7 @@ def test_a_job_that_has_ended_leaves_nothing_in_memory() -> None:
     assert [master() for master in masters] == [None, None]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crash", [False, True])
 def test_a_job_uses_its_cores_part_of_the_power_of_loaded_machines(crash: bool) -> None:
     """Machines of 8 cores draw 222 W when all are busy, and 58.4 W when none is."""
@@ -188,6 +191,7 @@ def test_f6_a_master_says_how_long_it_decided(maps: int, reduces: int) -> None:
         assert 25e-6 < decided["deciding_s"] < instances * 25e-6
 
 
+@pytest.mark.slow
 def test_f8_input_is_read_where_it_lies_and_output_goes_to_pangu() -> None:
     """Splits of a file of Pangu; most instances run on a machine that has theirs; the output's files are there."""
     harness = JobHarness(pangu={"dataset": {"bytes": "4GiB", "file_size": "1GiB"}})
@@ -306,6 +310,7 @@ def test_a_job_whose_snapshot_would_not_fit_is_rejected_at_once() -> None:
     )
 
 
+@pytest.mark.slow
 def test_f9_a_slow_machine_is_overtaken_by_backup_instances() -> None:
     """With backups the job ends earlier than without; each instance commits once."""
     took = {}
@@ -323,6 +328,7 @@ def test_f9_a_slow_machine_is_overtaken_by_backup_instances() -> None:
     assert took[True] < 20
 
 
+@pytest.mark.slow
 def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() -> None:
     """They pull what is there, round by round."""
     harness = JobHarness()
@@ -336,6 +342,7 @@ def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() ->
     assert min(row["time_s"] for row in reduces) > max(row["time_s"] for row in maps)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("m", [0, 40, 49])
 def test_f10_a_restarted_jobmaster_runs_exactly_the_unfinished_again(m: int) -> None:
     """Its process is killed when m of n are committed: the rest runs on, or once more where nothing runs."""
@@ -438,6 +445,7 @@ def _lose_outputs_at_the_barrier(harness: JobHarness, plan: JobPlan) -> int:
     return outputs[victim]
 
 
+@pytest.mark.slow
 def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
     """Only the maps whose output was lost run again, and every part crosses the network once."""
     harness = JobHarness(jobs={"shuffle": {"page_cache": False}})

@@ -11,6 +11,9 @@ from feitian_sim.fuxi.job.facts import InstanceEnded
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.platform.wiring import build
 
+pytestmark = pytest.mark.slow
+
+
 _SCAN = """
 name: scan
 duration: 15s

@@ -46,6 +46,7 @@ def measure_shuffle_s(*settings: str) -> float:
     return float(reduce_end_s - map_end_s)
 
 
+@pytest.mark.slow
 @EACH_FORM
 def test_output_that_fits_into_free_memory_costs_no_seeks(form: tuple[str, ...]) -> None:
     """Each NIC of 12.5 MB/s still sends two thirds of its machine's output."""

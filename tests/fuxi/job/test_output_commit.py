@@ -54,17 +54,20 @@ def write_and_scan(model: str, faults: list[Any], *settings: str) -> tuple[int, 
     return instances.get("read", 0), used_bytes / MIB
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("model", MODELS)
 def test_the_next_job_reads_each_chunk_once(model, fault):
     assert write_and_scan(model, [FAULTS[fault] | {"at": "6s"}]) == pytest.approx((32, 3 * 2048), abs=0.5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_a_stopped_job_leaves_nothing(model):
     assert write_and_scan(model, [], "load[0].time_limit=6s") == pytest.approx((0, 0), abs=0.5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_jobs_add_to_a_shared_directory(model):
     assert write_and_scan(model, [], "load[0].limit=2") == pytest.approx((64, 3 * 4096), abs=0.5)
@@ -93,6 +96,7 @@ def _run_into_commit(harness: JobHarness) -> None:
     assert _count_files(harness)["/table/"] < FILES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("master", ["job", "pangu"])
 def test_a_commit_continues_after_a_failover(master):
     harness = _submit()
@@ -106,6 +110,7 @@ def test_a_commit_continues_after_a_failover(master):
     assert _count_files(harness) == {"/table/": FILES}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_failover", [False, True])
 def test_a_job_that_fails_during_its_commit_is_rolled_back(has_failover):
     harness = _submit()

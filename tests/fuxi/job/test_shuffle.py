@@ -205,6 +205,7 @@ def test_what_consumers_take_is_what_producers_leave(producers: int, consumers: 
     assert covered == (set() if pattern == "none" else set(range(producers)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bundle_above", [0, 10**9])
 @pytest.mark.parametrize(
     ("producers", "consumers", "bytes_per_s"),
@@ -274,6 +275,7 @@ def test_a_short_bundled_shuffle_does_not_wait_for_the_whole_window() -> None:
     assert fetches_s == pytest.approx(0.35, rel=0.1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("disk", "consumers"), [("ssd-1tb", 12), ("hdd-2tb", 12), ("hdd-2tb", 36)])
 def test_bundled_fetches_queue_at_disks_as_transfers_do(disk: str, consumers: int) -> None:
     """With few fetches some disks are idle. With many, queues form at some hard disks, which then seek more."""
@@ -299,6 +301,7 @@ def test_equal_disks_are_as_busy_as_in_a_balanced_closed_network(disks: int, fet
     assert computed == pytest.approx(speed, rel=0.01)
 
 
+@pytest.mark.slow
 def test_bundled_fetches_of_a_one_to_one_edge_do_not_meet(tmp_path: Path) -> None:
     """Each consumer reads one output, on a disk of its own."""
     tasks = {
@@ -348,6 +351,7 @@ def test_bundles_with_few_fetches_per_disk_warn(tmp_path: Path, consumers: int, 
     assert any("fetches for 30 disks" in str(warning) for warning in load(path).warnings) == warns
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", ["disks", "nic"])
 @pytest.mark.parametrize(("from_s", "until_s"), [(3, 1000), (0, 30)])
 def test_bundles_wait_for_a_slow_machine_as_transfers_do(part: str, from_s: int, until_s: int) -> None:

@@ -21,6 +21,7 @@ faults: [{{kind: machine-slow, at: 5s, factor: 10, target: {{machine: r1/m0}}}}]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize("instances", [2, 9])
 def test_one_straggler_gets_a_backup(model: str, instances: int) -> None:

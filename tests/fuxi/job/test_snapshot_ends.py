@@ -11,6 +11,9 @@ from feitian_sim.fuxi.ports import SNAPSHOTS
 from feitian_sim.kernel import GIB, SECOND
 from tests.support.fuxi.job_harness import JobHarness
 
+pytestmark = pytest.mark.slow
+
+
 ONE = (1000, 2 * GIB, 0)
 
 

@@ -12,6 +12,9 @@ from feitian_sim.fuxi.scheduler import wait_queue
 from feitian_sim.fuxi.scheduler.fairness import FAIRNESS
 from tests.support.fuxi.scheduler_pair import APPS, CAPACITIES, GROUPS, RACKS, SchedulerPair
 
+pytestmark = pytest.mark.slow
+
+
 _MACHINES = st.integers(0, len(RACKS) - 1)
 _WISHES = st.lists(st.tuples(_MACHINES, st.integers(-2, 4)), max_size=2)
 _RACK_WISHES = st.lists(st.tuples(st.integers(0, 1), st.integers(-1, 4)), max_size=1)
@@ -73,7 +76,6 @@ def test_every_event_is_decided_as_by_scanning_everything(fairness, groups):
     )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("few", [0, 6])
 @pytest.mark.parametrize("groups", list(GROUPS))
 @pytest.mark.parametrize("fairness", list(FAIRNESS))

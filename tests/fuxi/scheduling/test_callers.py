@@ -6,12 +6,15 @@ import ast
 import inspect
 from pathlib import Path
 
+import pytest
+
 from feitian_sim import fuxi
 from feitian_sim.fuxi.messages import Gang, UnitDemand
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
 from tests.support.fuxi.random_states import CAPACITY, build_scheduler
 
 
+@pytest.mark.slow
 def test_no_caller_discards_the_moves_of_the_scheduler():
     """Any call can grant resources to another job. If its result is dropped, these stay booked for ever."""
     methods = inspect.getmembers(Scheduler, inspect.isfunction)

@@ -66,6 +66,7 @@ def test_a_request_waits_only_while_it_has_preferences():
     assert len(_requests(scheduler, "some", 2, 3)) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wait", "tolerance"), [(0, 0.05), (50, 0.04), (100, 0.03)])
 def test_locality_grows_with_the_wait_as_published(wait, tolerance):
     """Sec. 4.1 of the paper: a job of N tasks, each with its data on one of M machines, lets D machines pass, and runs a

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from fractions import Fraction
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -40,6 +41,7 @@ def _water_filled(capacity, demands):
     return shares
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, derandomize=True)
 @given(st.integers(1, 40), st.lists(st.integers(1, 20), min_size=1, max_size=6), st.sampled_from(["max-min", "drf"]))
 def test_one_resource_is_filled_like_water(capacity, demands, fairness):

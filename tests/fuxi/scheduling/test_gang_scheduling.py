@@ -162,6 +162,7 @@ def test_a_job_whose_master_is_on_a_silent_machine_counts_against_the_share():
     assert not cell.want("new", 1, unit=0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(15), pytest.param(range(15, 45), marks=pytest.mark.slow)], ids=["few", "many"])
 def test_random_histories_keep_the_rules_and_every_job_that_fits_ends(seeds):
     for seed in seeds:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import random
 
+import pytest
+
 from feitian_sim.fuxi.messages import Gang, Preference, UnitDemand
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
@@ -11,6 +13,9 @@ from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES
 from feitian_sim.fuxi.scheduler.matching import Matcher, Offer, Request
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
 from feitian_sim.kernel import SECOND, Simulation
+
+pytestmark = pytest.mark.slow
+
 
 #: With 261, the holder of a reservation is served outside it.
 SEEDS = (*range(30), 261)

@@ -317,6 +317,7 @@ class _Walk:
                 assert not victims or not fits(context.shape.vector, room), f"{app}/{unit} could displace on {machine}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("groups", [(), _GROUPS], ids=["one-group", "three-groups"])
 @pytest.mark.parametrize("policy", list(PREEMPTION))
 def test_whatever_happens_preemption_is_right(policy, groups):

@@ -108,6 +108,7 @@ def test_a_roll_cuts_between_appends(harness):
     assert [int(value) for value in left] == list(range(cut[0], 50))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("steps", range(0, 80, 6))
 def test_a_commit_while_the_log_is_rolled_loses_nothing(harness, steps):
     """As when sorted files are merged while a memtable is written."""

@@ -162,6 +162,7 @@ def test_the_failover_of_a_service_master_interrupts_no_worker() -> None:
     assert second["adopted"] == 4
 
 
+@pytest.mark.slow
 def test_a_later_service_master_waits_only_so_long_for_a_machine_that_is_silent() -> None:
     """Then it starts with the workers that others have reported."""
     started = []

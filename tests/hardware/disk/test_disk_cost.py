@@ -77,6 +77,7 @@ def test_an_ssd_serves_requests_in_parallel(sim: Simulation, depth: int):
     assert rate(sim, lambda done: disk.read(4 * KB, owner, done), depth, 0.1) == pytest.approx(expected, rel=0.03)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size_kb", [4, 256, 1310, 1311, 2000, 4000, 16_000])
 @pytest.mark.parametrize("depth", [1, 2, 8])
 @pytest.mark.parametrize("write", [False, True])
@@ -113,6 +114,7 @@ def test_two_sequential_readers_of_small_blocks_pay_for_every_block(sim: Simulat
     assert rate(sim, request, 2) == pytest.approx(1 / 0.011, rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "ratio"), [("online", 1), ("normal", 2), ("background", 8)])
 def test_classes_share_the_queue_by_their_weights(sim: Simulation, other: TrafficClass, ratio: int):
     disk = make_disk(sim)

@@ -94,6 +94,7 @@ def test_streams_on_a_hard_disk_pay_seeks(model, disk, size, seconds, mb_per_s):
     assert metrics["hardware.busiest_disk_ratio"] > 0.93
 
 
+@pytest.mark.slow
 def test_incremental_rates_equal_whole_ones_while_streams_change_capacities(monkeypatch):
     def list_ends() -> list[int]:
         sim, random, ends = Simulation(), Random(3), [0] * 400
@@ -123,6 +124,7 @@ def test_incremental_rates_equal_whole_ones_while_streams_change_capacities(monk
     assert incremental == pytest.approx(list_ends(), rel=1e-4)
 
 
+@pytest.mark.slow
 @BOTH_MODELS
 def test_scrubbing_takes_its_share_of_the_disk(model):
     """100 GB in 2,000 s are a third of 150 MB/s."""
@@ -179,6 +181,7 @@ def test_a_scrubber_seeks_for_each_piece():
     assert metrics["pangu.goodput_per_s"] == pytest.approx((1 - 0.067 - 0.097) / 0.0129, rel=0.03)
 
 
+@pytest.mark.slow
 def test_blocks_that_were_just_written_are_not_free_to_read():
     text = """
 name: small-file

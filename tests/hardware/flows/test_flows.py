@@ -332,6 +332,7 @@ def test_no_link_ever_carries_more_than_it_can_and_every_flow_ends_once(seed: in
         assert not flow.active
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(5))
 def test_the_same_flows_end_at_the_same_nanosecond_also_when_watched(seed: int):
     ends = []

@@ -81,6 +81,7 @@ def test_a_scan_gets_a_fifth_of_a_disk_beside_four_streams_of_small_parts():
     assert harness.streams.busy_ns[links[-1]] / SECOND == pytest.approx(work_s, rel=0.001)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("short_streams", [1, 3])
 @pytest.mark.parametrize("long_streams", [0, 2])
 def test_legs_that_are_shorter_than_a_tick_get_their_share_and_no_more(short_streams, long_streams):

@@ -51,6 +51,7 @@ def evaluate(project: Path, expression: str) -> str:
     return f"{output.splitlines()[-1]} {form}"
 
 
+@pytest.mark.slow
 def test_only_one_module_imports_numba() -> None:
     pattern = re.compile(r"^\s*(from|import) (numba|llvmlite)", re.MULTILINE)
     users = [path for path in PACKAGE.rglob("*.py") if pattern.search(path.read_text(encoding="utf-8"))]

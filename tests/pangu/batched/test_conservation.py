@@ -70,6 +70,7 @@ def add_slowdown(*, at: str, target: str, factor: int) -> str:
     return f"faults=[{loss}, {{kind: disk-slow, at: {at}, duration: 10s, factor: {factor}, target: {target}}}]"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(), pytest.param(PETABYTES, marks=pytest.mark.slow)], ids=["small", "petabytes"])
 @pytest.mark.parametrize(
     ("at", "target", "factor"),
@@ -100,6 +101,7 @@ def test_a_repair_of_few_rows_is_refined_and_of_very_few_is_withheld():
     assert [shortfall.key for shortfall in withheld.shortfalls] == [MAX_PIECES]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("max_pieces", "is_withheld"), [(1000, True), (4000, False)])
 def test_the_extremes_of_fill_need_enough_rows(max_pieces, is_withheld):
     """Ten servers are 40 % full. Refined, each has 400 or 1,600 rows: two standard errors are 4 or 2 points."""

@@ -28,6 +28,7 @@ def measure_repair_s(model: str, fault: str) -> float:
     return run(model, fault, DISK_FAILURE).metrics["pangu.restore_after_detection_s"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize(
     ("fault", "failure_s"),
@@ -43,12 +44,14 @@ def test_a_copy_with_a_silent_server_fails_and_is_repeated(model: str, fault: st
     assert measure_repair_s(model, fault) == pytest.approx(failure_s + 30 + 1 + 1.34, abs=0.5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_a_copy_outlasts_a_partition_that_is_shorter_than_its_timeout(model: str):
     partition = "{kind: network-partition, split: one, at: 21.5s, duration: 3s, target: {machine: r4/m0}}"
     assert 4.5 < measure_repair_s(model, partition) < 8
 
 
+@pytest.mark.slow
 def test_the_master_sends_copies_to_a_lost_machine_until_it_is_declared_dead():
     """It is declared dead at 24 s. The copies that were sent to it fail at 27 s, and are repeated in up to two rounds."""
     loss = "{kind: machine-loss, at: 15s, target: {machine: r4/m0}}"
@@ -57,6 +60,7 @@ def test_the_master_sends_copies_to_a_lost_machine_until_it_is_declared_dead():
         assert metrics["pangu.time_at_risk_s"] == pytest.approx(27 + 1.5 * 2.34 - 15, abs=1.5), model
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("disks", "warns"), [(["r0/m0/d0"], False), (["r0/m0/d0", "r2/m0/d0"], True)])
 def test_the_batched_model_warns_if_the_masters_lose_their_majority(disks: list[str], warns: bool):
     faults = [f"{{kind: disk-fail, at: 20s, target: {{disk: {disk}}}}}" for disk in disks]
@@ -71,6 +75,7 @@ def test_a_loss_that_only_a_new_master_finds_has_a_repair_time():
     assert result.metrics["pangu.restore_after_detection_s"] == pytest.approx(2.34, abs=0.5)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_lost_chunks_do_not_dilute_the_repair_throughput(model: str):
     faults = [f"{{kind: disk-fail, at: 20s, target: {{disk: 'r{rack}/m0/d*', mode: all}}}}" for rack in (4, 5)]
@@ -80,6 +85,7 @@ def test_lost_chunks_do_not_dilute_the_repair_throughput(model: str):
     assert metrics["pangu.repair_bytes_per_s"] == pytest.approx(metrics["pangu.repaired_bytes"] / last_s, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_the_only_spare_place_goes_to_the_destroyed_piece_and_not_to_one_that_may_return(model: str):
     """Each of 20 stripes of five pieces loses one for good, and another for two minutes."""

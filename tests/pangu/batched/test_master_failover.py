@@ -6,6 +6,9 @@ import pytest
 
 from feitian_sim.scenario import build, load_text
 
+pytestmark = pytest.mark.slow
+
+
 #: One move at a time empties the last server. The masters are on the first three.
 DRAIN = """
 name: failover

@@ -300,6 +300,7 @@ def two_disks(repair: dict[str, Any]) -> tuple[Any, Any, int]:
     return missing, times_ns / HOUR, on_both
 
 
+@pytest.mark.slow
 def test_last_copies_go_first_unless_the_order_is_first_come():
     missing, _, on_both = two_disks({})
     assert np.flatnonzero(missing == 2).tolist() == list(range(on_both))
@@ -459,6 +460,7 @@ class EvenOrOdd(RackSpreadPlacement):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("per_server", [1, 10])
 def test_repairs_keep_the_rule_of_a_users_policy(per_server, tmp_path):
     (tmp_path / "own.py").write_text(OWN)
@@ -533,6 +535,7 @@ def test_a_dataset_beyond_the_memory_is_rejected_with_the_figure(model, size, ph
         build(loaded({"model": model, "dataset": {"bytes": size}, **every_chunk}, cluster=cluster))
 
 
+@pytest.mark.slow
 def test_what_has_no_effect_is_said():
     fault = {"kind": "machine-crash", "at": "1s", "duration": "1s", "target": {"leader": "pangu.master"}}
     text = " ".join(build(loaded({}, faults=[fault])).run().warnings)

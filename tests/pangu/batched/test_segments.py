@@ -17,6 +17,8 @@ from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import requests_of
 from tests.support.pangu.batched_runs import reads, run
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Single:
@@ -147,7 +149,6 @@ def test_segments_have_the_counts_and_latencies_of_the_single_requests(singles, 
                 assert (stats.p50_s, stats.p99_s, stats.max_s) == pytest.approx(expected_s, rel=0.02), where
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("duration", "sample_every", "budget"),
     [("3m", "1s", 10**6), ("3m", "1m", 10**6), ("2h", "1m", 10**6), ("2h", "1m", 40_000)],

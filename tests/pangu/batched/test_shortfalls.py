@@ -227,6 +227,7 @@ def test_a_saturated_disk_is_a_result_and_one_beyond_its_capacity_a_shortfall(mo
         assert "hardware.busiest_disk_ratio" not in result.metrics
 
 
+@pytest.mark.slow
 def test_copies_beyond_the_capacity_of_a_link_withhold_the_repair_time():
     platform = build(load_text(REPAIR, overrides=["pangu.max_pieces=10000"]))
 

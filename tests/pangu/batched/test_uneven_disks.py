@@ -21,6 +21,7 @@ load: [{kind: read, read_size: 4KiB, arrival: {kind: poisson, rate: 80/s}}]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("placement", "reads_per_s"), [("pangu", [5, 15]), ("random", [10, 10])])
 def test_the_first_estimate_of_a_disks_load_follows_its_data(placement, reads_per_s, monkeypatch):
     estimates = []

@@ -22,6 +22,7 @@ def run(pangu: dict[str, Any], *faults: dict[str, Any], **more: Any) -> Any:
     return build(loaded({**WEIGHTED, **pangu}, cluster=HUNDRED, faults=faults, **{"duration": "2d", **more})).run()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("dispatch_s", "tolerance"), [(0, 1e-6), (1, 0.015)])
 def test_a_row_is_copied_in_the_time_of_its_real_chunks(dispatch_s: int, tolerance: float):
     """With one slot, each chunk takes its dispatch, a seek, and 64 MiB at 8 MiB/s; the mean one ends halfway.
@@ -70,6 +71,7 @@ def test_every_real_chunk_is_accounted_for_under_mixed_faults(redundancy: str):
     assert metrics["pangu.row_weight_count"] > 20
 
 
+@pytest.mark.slow
 def test_movable_rows_are_the_whole_ones_of_a_server_despite_stale_index_entries():
     table = BatchedRuns(loaded(WEIGHTED, cluster=HUNDRED)).layout.table
     for disk in range(0, 40, 3):

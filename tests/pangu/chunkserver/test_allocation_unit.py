@@ -7,6 +7,9 @@ import pytest
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
 
+pytestmark = pytest.mark.slow
+
+
 UNIT = 65536
 TEXT = """
 name: small-objects
@@ -21,7 +24,6 @@ def measure(*settings: str) -> dict[str, float]:
     return build(load_text(TEXT, overrides=settings)).run().metrics
 
 
-@pytest.mark.slow
 @BOTH_MODELS
 @pytest.mark.parametrize(
     ("settings", "units"),
@@ -37,7 +39,6 @@ def test_each_piece_of_a_small_object_takes_a_unit(model: str, settings: list[st
     assert metrics["pangu.layout_max_disk_ratio"] == pytest.approx(600 * units * UNIT / 700e6, rel=0.15)
 
 
-@pytest.mark.slow
 @BOTH_MODELS
 def test_written_and_repaired_replicas_take_units(model: str):
     writes = "load=[{kind: write, file_size: 70kB, limit: 20, start: 45s, arrival: {kind: constant, rate: 5/s}}]"

@@ -61,6 +61,7 @@ def test_what_has_changed_leads_from_one_full_report_to_the_next():
         assert known == full()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("elide", [True, False])
 def test_a_replica_that_vanished_is_reported_until_the_master_has_read_it(monkeypatch, elide):
     """A late order dropped it, and the first report is lost."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -16,6 +17,7 @@ REBALANCE = {"kind": "none", "disks": {"threshold": 0.05, "bandwidth": "40MB/s"}
 DISKS = st.lists(st.tuples(st.integers(0, 1000), st.just(1000) | st.just(4000)), min_size=1, max_size=6)
 
 
+@pytest.mark.slow
 @given(DISKS, st.floats(0.01, 0.5))
 def test_p6_the_largest_move_never_widens_the_difference(disks: list[tuple[int, int]], threshold: float):
     used, capacity = [disk for disk, _ in disks], [size for _, size in disks]
@@ -47,6 +49,7 @@ def ratios(harness: CellHarness, machine: str = "r1/m0") -> np.ndarray:
     return np.array([disk.used_bytes / disk.capacity_bytes for disk in harness.machines.machine(machine).disks])
 
 
+@pytest.mark.slow
 def test_p6_an_empty_disk_is_filled_from_its_neighbours():
     before, after = replaced(), replaced(rebalance=REBALANCE)
     assert np.ptp(ratios(before)) > 0.2
@@ -83,6 +86,7 @@ def test_a_move_between_disks_that_has_not_ended_is_unfinished():
     assert open_at_s == [at for at in range(300) if any(row["started_s"] <= at < row["time_s"] for row in moves)]
 
 
+@pytest.mark.slow
 def test_p6_disks_are_balanced_under_writes_and_failures():
     harness = CellHarness(
         disks=3,

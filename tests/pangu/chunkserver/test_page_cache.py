@@ -74,6 +74,7 @@ def test_written_files_are_cached_and_displace_others(model):
     assert run(pangu, f"{writes}, {{{READS}}}").metrics["pangu.cache_hits_ratio"] == pytest.approx(0.152, abs=0.03)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", [pytest.param("explicit", marks=pytest.mark.slow), "batched"])
 @pytest.mark.parametrize(
     ("fault", "hit_ratio"), [("process-kill, restart_after: 1s", 0.9), ("machine-crash, duration: 1s", 0)]

@@ -48,6 +48,7 @@ def inject(harness: CellHarness, how: str) -> tuple[str, list[int], Any]:
     return replicas.machine.name, hit, undo
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["lost-write", "misdirect", "stale-read"])
 def test_readers_get_right_bytes_and_the_replica_is_repaired(how: str) -> None:
     harness = CellHarness()
@@ -101,6 +102,7 @@ def test_chunk_reads_that_fail_go_to_another_replica_and_nothing_is_repaired_for
     assert not harness.table("pangu.corruption_found")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("trouble", ["full", "readonly", "fsync-fail", "hang"])
 def test_writes_go_elsewhere_and_all_continues_afterwards(trouble: str) -> None:
     harness = CellHarness()

@@ -56,6 +56,7 @@ def pauses(harness: CellHarness) -> list[float]:
     return [row["pause_s"] for row in harness.table("pangu.client_paused")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("master_s", [0, 5])
 @pytest.mark.parametrize(
     "start_request",
@@ -96,6 +97,7 @@ def test_an_interruption_ends_when_data_comes_though_the_operation_continues():
     assert 20 <= pauses(harness)[0] < read["time_s"] - read["start_s"] - 3
 
 
+@pytest.mark.slow
 def test_an_operation_that_fails_was_interrupted_until_then():
     for start in (
         lambda client, log, blocks: client.read_file("/dataset/000000000"),

@@ -167,6 +167,7 @@ def test_a_file_of_records_survives_a_server_that_dies_while_it_is_written():
     assert written["retries"] > 0
 
 
+@pytest.mark.slow
 def test_records_of_a_log_that_grows_are_read_without_the_master(harness):
     """It is asked where the log is, once more when that has changed, and no more often."""
     writer, reader = harness.client(name="writer"), harness.client("r4/m1", name="reader")

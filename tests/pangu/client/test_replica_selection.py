@@ -32,6 +32,7 @@ class Recorder(NearestReplica):
 """
 
 
+@pytest.mark.slow
 def test_least_outstanding_sends_one_read_to_a_stuck_server() -> None:
     """All chunks are on all three servers, and a read ends long before the next arrives, except on the stuck server.
 
@@ -53,6 +54,7 @@ def test_least_outstanding_sends_one_read_to_a_stuck_server() -> None:
     assert own["pangu.read_latency_s.p99"] < 0.01 < 1 < nearest["pangu.read_latency_s.p99"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "outcome"),
     [

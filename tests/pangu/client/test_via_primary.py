@@ -33,6 +33,7 @@ def measure(model: str, *settings: str) -> dict[str, float]:
     return build(load_text(SCENARIO, overrides=[f"pangu.model={model}", *settings])).run().metrics
 
 
+@pytest.mark.slow
 @MODELS
 @pytest.mark.parametrize(
     ("settings", "op", "files"),
@@ -53,6 +54,7 @@ def test_a_forwarded_write_is_written_once_to_each_replica(model: str):
     assert metrics["hardware.disk_write_bytes"] == pytest.approx(4 * 3 * 6 * MIB, rel=0.01)
 
 
+@pytest.mark.slow
 @MODELS
 def test_one_server_serves_all_reads_of_a_chunk(model: str):
     """Three replicas would serve 36 MB/s."""
@@ -60,6 +62,7 @@ def test_one_server_serves_all_reads_of_a_chunk(model: str):
     assert metrics["pangu.read_bytes_per_s"] == pytest.approx(12e6, rel=0.1)
 
 
+@pytest.mark.slow
 @MODELS
 @pytest.mark.parametrize("settings", [(READS,), (READS, *CODED), (WRITES,), (WRITES, *CODED)])
 @pytest.mark.parametrize("fault", ["machine-crash", "process-pause"])
@@ -75,6 +78,7 @@ def test_requests_fail_over_to_another_primary(model: str, settings: tuple[str, 
     assert 5 <= metrics[f"pangu.{op}_latency_s.max"] < 30
 
 
+@pytest.mark.slow
 @MODELS
 def test_only_the_primary_caches_a_chunk(model: str):
     """Six caches of 120 MiB hold 360 MiB once, but not three times."""

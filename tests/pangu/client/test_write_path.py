@@ -108,6 +108,7 @@ def test_the_stripe_of_a_dead_client_is_collected():
     assert (stored_bytes(harness), harness.chunks("/a")) == (0, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["pangu", "crush", "cell", "copyset", "random"])
 @pytest.mark.parametrize(("redundancy", "width"), [("rs-4-2", 6), ("replicas-3", 3)])
 def test_a_write_without_a_spare_server_is_degraded_and_completed_later(policy: str, redundancy: str, width: int):

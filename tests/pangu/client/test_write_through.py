@@ -28,6 +28,7 @@ def run(*settings: str) -> RunResult:
     return build(load_text(SCENARIO, overrides=settings)).run()
 
 
+@pytest.mark.slow
 def test_a_single_write_takes_one_access_and_a_flush_takes_none():
     metrics = run("load[0].mix={_replace: true, write: 1, flush: 1}").metrics
     assert metrics["pangu.block_write_latency_s.p50"] == pytest.approx(SEEK_S + TRANSFER_S, rel=0.03)
@@ -42,6 +43,7 @@ def test_three_replicas_on_three_disks_take_the_iops_of_one(settings: tuple[str,
     assert rate == pytest.approx(1 / (SEEK_S / 2 + TRANSFER_S), rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("via_primary", "round_trips"), [("true", 5 / 3), ("false", 1)])
 def test_a_write_through_a_primary_in_another_zone_takes_two_round_trips(via_primary: str, round_trips: float):
     """Two of three primaries are in another zone than their client. Each write also waits for 10 ms of its disks."""

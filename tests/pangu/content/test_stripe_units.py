@@ -46,6 +46,7 @@ def test_each_byte_is_in_one_piece_and_the_pieces_have_their_stored_lengths(stri
     assert steps.argmax(axis=1)[:in_rows].tolist() == [offset // unit_bytes % 4 for offset in range(in_rows)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize(
     ("unit", "size_kib", "disks"), [("4KiB", 1024, 12), ("4KiB", 16, 5), ("1MiB", 1024, 2), ("null", 1024, 1)]

@@ -11,7 +11,6 @@ import pytest
 from feitian_sim.pangu.crush.crush_map import fold
 from tests.tools.crushtool import CLUSTERS, RECORDING, create_tree, list_states
 
-pytestmark = pytest.mark.fast
 #: The most groups that are compared in each state. Near-ties, which may be decided differently, are not among them.
 GROUP_COUNT = 4
 

@@ -17,6 +17,9 @@ from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.paths import TEST_DATA
 
+pytestmark = pytest.mark.slow
+
+
 MODELS = TEST_DATA / "models"
 SEVEN_HOSTS = MODELS / "replacement-wait-ignored.yaml"
 STATED = "durability={precision: 0.05, cycles: 20000, repair: {time: 1m}}"
@@ -42,7 +45,6 @@ def losses(path: Path, *settings: str) -> Losses:
     return verdict.answer.losses
 
 
-@pytest.mark.slow
 def test_seven_hosts_lose_data_when_four_wait_for_their_replacement():
     """C(7,3) p^3 (1-p)^4 * 4 * 0.1/year = 7.3e-6 a year with p = 0.00815, and half of the 40 TB each time."""
     found = losses(SEVEN_HOSTS)
@@ -50,7 +52,6 @@ def test_seven_hosts_lose_data_when_four_wait_for_their_replacement():
     assert found.size_bytes.value == pytest.approx(7.3e-6 * 20e12, rel=0.15)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
@@ -85,14 +86,12 @@ def test_blocked_repair_matches_the_binomial_distribution(settings: tuple[str, .
     assert losses(SEVEN_HOSTS, STATED, SMALL, *settings).incidents.value == pytest.approx(expected, rel=0.2)
 
 
-@pytest.mark.slow
 def test_a_calculator_assumes_spares():
     """Three of seven hosts within a minute: 7 * 6 * 5 / 2 * 0.1^3 * (1 min)^2 = 3.8e-13 a year."""
     found = losses(SEVEN_HOSTS, STATED, "durability.repair.assume_spares=true")
     assert found.incidents.value == pytest.approx(3.8e-13, rel=0.15)
 
 
-@pytest.mark.slow
 def test_blocked_repair_matches_plain_simulation_where_incidents_come_in_clusters():
     """While a host is out, each of several disk failures loses data. They count once in P(any loss)."""
     hosts, disks = (
@@ -105,7 +104,6 @@ def test_blocked_repair_matches_plain_simulation_where_incidents_come_in_cluster
     assert plain.hazard.low < biased.hazard.value < plain.hazard.high < biased.incidents.value
 
 
-@pytest.mark.slow
 def test_twelve_hosts_lose_data_while_they_are_replaced_and_refilled():
     """A host is out for 30 days and refilled in 6,700 * 3,550 s / 2 = 137 days: T = 0.457 years in all.
 
@@ -114,7 +112,6 @@ def test_twelve_hosts_lose_data_while_they_are_replaced_and_refilled():
     assert losses(MODELS / "no-spare-too-slow.yaml").hazard.value == pytest.approx(0.0096, rel=0.25)
 
 
-@pytest.mark.slow
 def test_blocked_repairs_are_planned_once_and_resume_with_the_replacement(monkeypatch):
     plans, plan_repairs = [], Scheduler._plan_repairs
     monkeypatch.setattr(Scheduler, "_plan_repairs", lambda self: (plans.append(self.clock_ns), plan_repairs(self)))
@@ -124,14 +121,12 @@ def test_blocked_repairs_are_planned_once_and_resume_with_the_replacement(monkey
     assert sum(time_ns < 31 * 86400e9 for time_ns in plans) == 1
 
 
-@pytest.mark.slow
 def test_four_losses_make_as_many_chunks_unavailable_as_they_destroy():
     """Each of 583 stripes loses three of six pieces, two of them data on average: 1,166 chunks, half of the data."""
     metrics = build(load(MODELS / "replacement-wait-shown.yaml")).run().metrics
     assert metrics["pangu.chunks_unavailable_max_count"] == metrics["pangu.chunks_lost"] == pytest.approx(1166, rel=0.05)
 
 
-@pytest.mark.slow
 def test_an_outage_makes_the_chunks_on_its_hosts_unavailable():
     outage = "faults=[{kind: machine-crash, at: 1h, duration: 5m, target: {machine: 'r[012]/m0', mode: all}}]"
     scenario = load(SEVEN_HOSTS, (cluster(6), SMALL, outage, "duration=2h"))
@@ -139,13 +134,11 @@ def test_an_outage_makes_the_chunks_on_its_hosts_unavailable():
     assert build(scenario).run().metrics["pangu.chunks_unavailable_max_count"] == on_them
 
 
-@pytest.mark.slow
 def test_the_methods_reject_fixed_faults_that_meet_blocked_repairs():
     verdict = LossEstimator(load(MODELS / "replacement-wait-shown.yaml")).verdict(("counting", "biasing"))
     assert all("wait for a replacement" in finding.refused for finding in verdict.findings.values())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "expected"),
     [("cluster.racks=12", 7.5e-5), ("cluster.racks=13", 7.5e-5), ("pangu.placement=rack-spread", 4.7e-4)],

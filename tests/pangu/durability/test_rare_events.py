@@ -123,6 +123,7 @@ def test_chunks_that_are_repaired_one_by_one_make_more_incidents_of_fewer_chunks
     assert counted.incidents.low < exact < counted.incidents.high
 
 
+@pytest.mark.slow
 def test_damage_counts_until_the_scrubber_finds_it():
     table = table_of("replicas-2", 2, 1, copies=1000)
     sources = [each_disk(2, 0.01), each_disk(2, 0.1, "damage")]
@@ -132,6 +133,7 @@ def test_damage_counts_until_the_scrubber_finds_it():
         assert_near(losses.groups, exact)
 
 
+@pytest.mark.slow
 def test_an_outage_of_the_last_copy_delays_the_repair():
     table = table_of("replicas-2", 2, 1)
     sources = [each_disk(2, 0.01), each_disk(2, 1, "outage", down_s=np.full(QUANTILES, 10 * HOUR))]

@@ -119,6 +119,7 @@ def test_the_processes_do_what_the_mix_says(tmp_path: Path) -> None:
     assert set(operations[operations["op"] == "block-read"]["size_bytes"]) == {12288}
 
 
+@pytest.mark.slow
 def test_a_run_says_what_it_used_of_a_file(tmp_path: Path) -> None:
     (tmp_path / "x.csv").write_text(SCSI)
     (tmp_path / "online.yaml").write_text(CELL % "{file: x.csv}")

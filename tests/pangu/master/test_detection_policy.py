@@ -17,6 +17,7 @@ EXAMPLE = REPOSITORY / "scenarios/plugins/failure-detector.yaml"
 _SMALL = ["cluster.machines_per_rack=1", "pangu.dataset.bytes=200MB", "pangu.heartbeat.scan=10ms"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("threshold", "deviations"), [(3, 3.090), (8, 5.612)])
 def test_phi_detects_a_punctual_server_at_the_normal_quantile(threshold: int, deviations: float) -> None:
     """Intervals of 3 s have the minimum deviation of 0.1 s."""
@@ -110,6 +111,7 @@ class Constant(DetectionPolicy):
         return self.value
 
 
+@pytest.mark.slow
 def test_the_contract() -> None:
     check_detection_policy(FixedTimeout())
     check_detection_policy(load(EXAMPLE).policies[0].create())

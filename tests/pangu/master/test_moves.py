@@ -89,6 +89,7 @@ def test_p6_without_moves_new_servers_stay_empty(kind: str):
     assert harness.table("pangu.balance")[-1]["minimum"] == 0
 
 
+@pytest.mark.slow
 def test_p6_lazy_fills_the_new_servers_with_what_is_written():
     harness = half_full(rebalance="lazy")
     grow(harness, until_s=120)
@@ -249,6 +250,7 @@ def test_p6_a_blocked_drain_looks_for_no_place_while_nothing_changes():
     assert draws.count == before
 
 
+@pytest.mark.slow
 def test_p6_a_blocked_drain_continues_when_there_is_a_place():
     harness = CellHarness(racks=4, per_rack=2, absent=("r3/m0", "r3/m1"), dataset={"bytes": "5GB", "file_size": "256MiB"})
     harness.order(60, ("r2/m0", "r2/m1"), "decommission")
@@ -260,6 +262,7 @@ def test_p6_a_blocked_drain_continues_when_there_is_a_place():
     assert set(redundancy(harness)) == {3}
 
 
+@pytest.mark.slow
 def test_p6_chunks_that_cannot_go_yet_hold_up_nobody_behind_them():
     """HDFS-17569: skipped blocks must not take the places of those that could be copied."""
     harness = CellHarness(dataset=DATASET)
@@ -302,6 +305,7 @@ def test_p6_an_appender_moves_on_from_a_server_that_is_drained():
     assert set(redundancy(harness)) == {3}
 
 
+@pytest.mark.slow
 def test_p6_a_new_master_continues_with_a_drain_and_waits_for_nobody_who_is_not_there():
     harness = CellHarness(per_rack=3, absent=("r4/m2",), dataset=DATASET, heartbeat={"timeout": "10m"})
     harness.order(10, "r1/m1", "decommission")
@@ -321,6 +325,7 @@ def test_p6_a_new_master_continues_with_a_drain_and_waits_for_nobody_who_is_not_
     assert set(redundancy(harness)) == {3}
 
 
+@pytest.mark.slow
 def test_p6_readers_who_remember_a_decommissioned_machine_do_not_wait_for_it():
     harness = CellHarness(dataset={"bytes": "5GB", "file_size": "64MiB"}, client={"location_cache_ttl": "60s"})
     client = harness.client("r1/m0")

@@ -71,6 +71,7 @@ def test_files_of_the_dataset_are_rows_until_they_are_changed():
     assert names.names("/dataset/") == ()
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(
     st.lists(

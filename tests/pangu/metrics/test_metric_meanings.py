@@ -8,6 +8,9 @@ from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 
+pytestmark = pytest.mark.slow
+
+
 CASES = TEST_DATA / "metrics"
 AT_RISK = "pangu.time_at_risk_s"
 MODELS = pytest.mark.parametrize("model", ["explicit", "batched"])
@@ -36,7 +39,6 @@ def cell(
     return build(load_text(text)).run().metrics
 
 
-@pytest.mark.slow
 @MODELS
 def test_time_at_risk_includes_detection(model: str):
     """900 s until detection, less up to a heartbeat of 3 s, and about 45 s of repair; with 30 s, 870 s less."""
@@ -49,7 +51,6 @@ def test_time_at_risk_includes_detection(model: str):
     assert slow[AT_RISK] - fast[AT_RISK] == pytest.approx(870, abs=5)
 
 
-@pytest.mark.slow
 @MODELS
 @pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
 def test_outages_that_end_before_detection_add_up(model: str, redundancy: str):
@@ -65,7 +66,6 @@ def test_outages_that_end_before_detection_add_up(model: str, redundancy: str):
     assert metrics["pangu.replicas_repaired_count"] == 0
 
 
-@pytest.mark.slow
 @MODELS
 def test_a_failed_disk_is_a_risk_until_its_last_repair(model: str):
     """Its server reports it at once, so there is no wait for detection."""
@@ -74,7 +74,6 @@ def test_a_failed_disk_is_a_risk_until_its_last_repair(model: str):
     assert metrics[AT_RISK] > 1
 
 
-@pytest.mark.slow
 @MODELS
 def test_latent_corruption_is_a_risk_from_the_fault_on(model: str):
     """Nothing reads the replica that is corrupted at 20 s: at least 280 s of 300 s."""
@@ -83,7 +82,6 @@ def test_latent_corruption_is_a_risk_from_the_fault_on(model: str):
     assert metrics[AT_RISK] == pytest.approx(280)
 
 
-@pytest.mark.slow
 @MODELS
 def test_an_undetected_failure_has_no_final_cost_and_counts_chunks(model: str):
     """Each stripe of rs-6-2 is on all eight servers, so all 32 chunks of 64 MiB are affected, in 6 stripes."""
@@ -93,7 +91,6 @@ def test_an_undetected_failure_has_no_final_cost_and_counts_chunks(model: str):
         assert isinstance(metrics[name], AtLeast), name
 
 
-@pytest.mark.slow
 def test_exposure_does_not_depend_on_the_sampling_period():
     faults = "faults: [{kind: machine-loss, at: 20s, target: {machine: 'r[56]/m0', mode: all}}]"
     fine, coarse = (cell(faults, sample_every=period) for period in ("1s", "290s"))
@@ -101,7 +98,6 @@ def test_exposure_does_not_depend_on_the_sampling_period():
         assert fine[name] == coarse[name] > 0, name
 
 
-@pytest.mark.slow
 @MODELS
 def test_an_unfinished_drain_has_moved_at_least_so_much(model: str):
     drain = "operations: [{kind: machine-drain, at: 46s, target: {machine: r6/m0}}]"
@@ -111,7 +107,6 @@ def test_an_unfinished_drain_has_moved_at_least_so_much(model: str):
     assert (finished["pangu.drained_count"], finished[AT_RISK]) == (1, 0)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("run", range(2))
 def test_new_virtual_disks_are_neither_lost_nor_at_risk(run: int):
     """There is no fault: 0."""
@@ -132,7 +127,6 @@ def test_replicas_of_deleted_files_are_accounted_for():
     assert metrics["pangu.replicas_unaccounted_count"] == 0
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
 def test_replicas_are_accounted_for_through_returns_drains_and_a_failover(redundancy: str):
     """The balance is 0 in every sample."""
@@ -148,7 +142,6 @@ faults:
     assert metrics["pangu.replicas_unaccounted_count"] == 0
 
 
-@pytest.mark.slow
 def test_the_operations_of_services_are_no_load():
     """There is no load, so none of its operations fails and it has no throughput."""
     metrics = case("failed-without-load")
@@ -157,7 +150,6 @@ def test_the_operations_of_services_are_no_load():
     assert metrics["pangu.service_write_bytes_per_s"] > 0
 
 
-@pytest.mark.slow
 def test_an_unfinished_repair_has_read_at_least_so_much():
     """In full it reads 200 GB * 12/9 / 16 * 9 = 150 GB."""
     metrics = case("unfinished-repair-looks-cheap", "pangu.dataset.bytes=200GB", "load=[]", "pangu.survey=null")

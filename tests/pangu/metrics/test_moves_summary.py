@@ -11,6 +11,9 @@ from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
 from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys
 
+pytestmark = pytest.mark.slow
+
+
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 KINDS = {"threshold": "threshold", "greedy": "max_deviation", "two-choices": "threshold"}
 #: 120 replicas of 100 MB. Each of nine servers is due 13 of them.
@@ -44,7 +47,6 @@ def examined(monkeypatch):
     return chunks
 
 
-@pytest.mark.slow
 def test_a_slow_balancer_takes_months_and_examines_each_move_about_once(examined):
     """20 new servers take 267 TB at 1.25 MB/s each: 123 days, in 155 waves of 100 moves."""
     result = build(load(TEST_DATA / "storage" / "slow-balancer-takes-minutes.yaml")).run()
@@ -140,7 +142,6 @@ def test_the_repair_delay_of_a_chunk_whose_move_is_aborted_starts_at_its_loss(pl
     assert result.tables.column("pangu.repair", "started_s").min() == pytest.approx(60 + 200)
 
 
-@pytest.mark.slow
 @both_models
 def test_groups_that_move_after_a_loss_are_no_rebalancing(model):
     settings = (

@@ -18,6 +18,7 @@ def measure(case: str, *settings: str) -> dict[str, float]:
     return build(load(CASES / f"{case}.yaml", ("sweep={_replace: true}", *settings))).run().metrics
 
 
+@pytest.mark.slow
 @MODELS
 def test_the_death_of_an_empty_server_is_no_repair(model):
     undetected = measure("repair-time-counts-idle-hours", model, SMALL, "faults[1].duration=1m")
@@ -27,6 +28,7 @@ def test_the_death_of_an_empty_server_is_no_repair(model):
         assert declared_dead[metric] == pytest.approx(undetected[metric], rel=0.1)
 
 
+@pytest.mark.slow
 @MODELS
 def test_requests_between_two_repairs_are_not_during_repair(model):
     reads = "load=[{kind: read, read_size: 4KiB, start: 5h, limit: 5, arrival: {kind: poisson, rate: 1/s}}]"
@@ -57,6 +59,7 @@ def test_priority_shortens_the_time_with_one_copy(rows):
     assert fifo["pangu.critical_group_s"] > 5 * priority["pangu.critical_group_s"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
 def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     anywhere = "target: {role: pangu.chunkserver, mode: all}"
@@ -83,6 +86,7 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     assert measure("repair-time-counts-idle-hours", *settings)["pangu.critical_group_s"] > 0
 
 
+@pytest.mark.slow
 @MODELS
 def test_lost_chunks_do_not_dilute_the_throughput_of_repair(model):
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: [r3/m2, r4/m2, r5/m2], mode: all}}]"
@@ -115,6 +119,7 @@ def measure_delayed(*settings: str) -> dict[str, float]:
     return measure("repair-time-counts-idle-hours", "pangu.dataset.bytes=4GB", "duration=30m", *timers, *settings)
 
 
+@pytest.mark.slow
 @MODELS
 @PLACEMENTS
 def test_a_delay_is_not_counted_in_the_throughput_or_the_latency_of_repair(model, placement):
@@ -126,6 +131,7 @@ def test_a_delay_is_not_counted_in_the_throughput_or_the_latency_of_repair(model
     assert not metrics.get("pangu.repair_read_latency_s.count")
 
 
+@pytest.mark.slow
 @MODELS
 @PLACEMENTS
 def test_the_return_of_a_server_ends_its_delay(model, placement):

@@ -148,6 +148,7 @@ faults: [{kind: process-kill, at: 65s, restart_after: RESTART, target: {role: pa
 """
 
 
+@pytest.mark.slow
 def test_moves_and_drains_are_unfinished_when_their_master_is_gone():
     done, _ = ran(MASTERLESS.replace("RESTART", "10h"))
     metrics = done.metrics

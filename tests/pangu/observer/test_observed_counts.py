@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -15,6 +16,7 @@ CHUNK, SERVER = st.integers(0, 30), st.integers(0, 4)
 STEP = st.tuples(st.sampled_from(["new", "seal", "delete", "add", "remove", "many", "look"]), CHUNK, SERVER)
 
 
+@pytest.mark.slow
 @settings(max_examples=100, deadline=None)
 @given(st.lists(STEP, max_size=60))
 def test_the_shortfall_is_that_of_all_chunks(steps):

@@ -9,6 +9,9 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.platform.wiring import RunResult, build
 
+pytestmark = pytest.mark.slow
+
+
 CELL = """
 name: cell
 duration: 2m
@@ -37,7 +40,6 @@ def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[RunResult, 
     return done, sum({names[server] for server in row} <= affected for row in rows)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["random", "copyset"])
 def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(placement: str):
     found = [ran("machine-loss", placement, run) for run in range(3 if placement == "random" else 1)]

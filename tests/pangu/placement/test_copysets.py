@@ -143,6 +143,7 @@ class _Cell:
         return tuple(sorted([*rest, *self.policy.place(self.view, 1, self.stream, existing=rest)]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "rule"), [("copyset", None), ("copyset", SpreadRule(rack=1)), ("tiered", None)])
 def test_new_chunks_use_the_substitutes_until_the_server_returns(kind: str, rule: SpreadRule | None) -> None:
     cell = _Cell(kind, rule)

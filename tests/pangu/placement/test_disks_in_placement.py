@@ -115,6 +115,7 @@ def test_capacity_under_the_balancer_counts_the_scatter_of_chunks():
     assert even_tb / compute_usable_tb(balanced) == pytest.approx(1.056, abs=0.009)
 
 
+@pytest.mark.slow
 def test_a_stripe_on_every_disk_fills_the_smallest_first():
     """Each of three servers takes two pieces of 4+2 on its two disks, so the larger disks stay a quarter full."""
     disks = "[{count: 1, disk: {capacity: 4TB}}, {count: 1, disk: {capacity: 1TB}}]"
@@ -140,6 +141,7 @@ def test_naming_the_policy_keeps_its_options():
     assert placement("pangu.placement=rendezvous", "pangu.placement.groups=8") == {"kind": "rendezvous", "groups": 8}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 @pytest.mark.parametrize(
     "pangu", ["placement: pangu", "placement: crush", "placement: crush, redundancy: rs-4-2, spread: {machine: 2}"]

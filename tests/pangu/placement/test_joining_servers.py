@@ -48,6 +48,7 @@ def test_later_machines_do_not_change_the_initial_layout(settings: tuple[str, ..
     assert growing.servers.maximum == pytest.approx(fixed.servers.maximum, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("settings", _GROUPED, ids=" ".join)
 @pytest.mark.parametrize("commands", [1, 16])
 def test_joined_servers_get_their_share_under_the_rule(settings: tuple[str, ...], commands: int) -> None:
@@ -68,6 +69,7 @@ def test_joined_servers_get_their_share_under_the_rule(settings: tuple[str, ...]
     assert policy.satisfied_many(view, rows).all()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "settings",
     [
@@ -95,6 +97,7 @@ def test_writes_reach_joined_servers_on_few_copysets(settings: list[str]) -> Non
     assert _count_sets(rows[~is_new]) <= 32
 
 
+@pytest.mark.slow
 def test_a_run_leaves_the_policy_of_a_shared_layout_unchanged() -> None:
     runs = BatchedRuns(_load("copyset"))
     state = pickle.dumps(runs.layout.policy)

@@ -42,6 +42,7 @@ def load_map(tmp_path):
     return load_with
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("target", "expected_s"), [("r2/m0", 30 + 20), ("r3/m0", 30)])
 def test_groups_wait_for_each_other_only_if_their_listed_target_is_the_same(load_map, model, target, expected_s):
@@ -51,6 +52,7 @@ def test_groups_wait_for_each_other_only_if_their_listed_target_is_the_same(load
     assert metrics["pangu.chunk_repair_after_detection_s.max"] == pytest.approx(expected_s, abs=1)
 
 
+@pytest.mark.slow
 @both_models
 def test_hashing_repairs_a_failure_that_is_not_listed(load_map, model):
     assert build(load_map(START, model, LOSS)).run().metrics["pangu.repaired_bytes"] == 50 * MIB
@@ -62,6 +64,7 @@ def test_a_listed_join_moves_one_of_two_groups_with_the_same_disks(load_map, mod
     assert metrics["pangu.moved_bytes"] == 7 * MIB
 
 
+@pytest.mark.slow
 @both_models
 def test_a_server_whose_join_is_not_listed_takes_its_share_of_a_code(load_map, model):
     rows = "".join(f"{group},r{group % 5}/m0 r{(group + 1) % 5}/m0 r{(group + 2) % 5}/m0,1\n" for group in range(60))

@@ -37,6 +37,7 @@ expect:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["rack-spread", "crush"])
 def test_use_is_the_share_of_a_machines_own_capacity(placement: str, tmp_path: Path) -> None:
     """By hand: 0.6 TB are 15 % of 4 TB and 5 % of 12 TB; the largest share is 15 %, and of all 20 TB 9 % are used."""
@@ -55,6 +56,7 @@ def test_use_is_the_share_of_a_machines_own_capacity(placement: str, tmp_path: P
     assert set(used["disk_bytes"]) == {600 * 10**9}
 
 
+@pytest.mark.slow
 def test_planners_ask_what_moves_when_racks_of_another_kind_are_added() -> None:
     """By hand: 12 TB beside 20 TB are to hold 12 / 32 of all data; racks as the first one have 4 TB."""
 

@@ -158,6 +158,7 @@ def test_many_chunks_go_where_the_room_is():
     assert (after <= view.capacity_bytes).all()
 
 
+@pytest.mark.slow
 def test_a_dataset_that_does_not_fit_is_rejected_and_leaves_the_view():
     view = cluster([2] * 3)
     for kind in POLICIES:

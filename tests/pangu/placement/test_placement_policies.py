@@ -205,6 +205,7 @@ def test_node_groups_have_the_copysets_of_the_paper(replicas: int, window: int):
         assert tuple(sorted((target, *row[1:]))) in possible
 
 
+@pytest.mark.slow
 def test_node_groups_in_the_paper_s_cluster():
     # Cidon et al., ATC 2013: 5,000 machines, 3 replicas: 275,000 copysets, where random placement has 2 * 10^10.
     assert 5000 * comb(11, 2) == 275_000
@@ -288,6 +289,7 @@ def test_only_the_replicas_of_a_server_that_leaves_move(policy: type[HashedGroup
     assert len(np.unique(new)) > 40
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("policy", HASHED)
 def test_a_repair_goes_where_the_group_goes(policy: type[HashedGroupsPlacement]):
     view = cluster([8] * 10)

@@ -21,7 +21,6 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import SpreadRule, with_spread
 from feitian_sim.testing.placement import cluster
 
-pytestmark = pytest.mark.fast
 CHUNK_COUNT = 8
 #: These two may put several replicas on a rack, unless a rule is stated.
 SHARING_RACKS = {"random", "hdfs"}

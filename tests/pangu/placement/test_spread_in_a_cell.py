@@ -138,6 +138,7 @@ def test_a_drain_takes_both_pieces_from_a_host():
     assert shapes(harness, "name") == {(2, 2, 2)}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("redundancy", "count", "even", "without"), [("rs-6-3", 4, (3, 3, 3), (4, 5)), ("replicas-3", 24, (1, 1, 1), (1, 2))]
 )

@@ -19,6 +19,9 @@ from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.roles import list_absent
 
+pytestmark = pytest.mark.slow
+
+
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 CELL = """
 name: cell
@@ -87,7 +90,6 @@ def describe_start(settings, model, monkeypatch):
     return placed.value.args
 
 
-@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("policy", POLICIES)
 def test_the_initial_layout_counts_no_later_machine(policy, model, monkeypatch):
@@ -113,7 +115,6 @@ def test_the_weight_of_rows_counts_no_later_machine():
     assert choose_weight(growing.pangu, growing.cluster, ()) < weight
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("policy", ["pangu", "copyset"])
 def test_a_third_rack_takes_a_third_of_three_replicas(policy, cell):
     """Of 3.6 GB, less what the rebalancer's band of 2 % leaves."""
@@ -127,7 +128,6 @@ def grow(cell, model, policy, racks, *settings, times=("10s",)):
     return build(load(cell, [*settings, *add_racks(racks, *times)])).run()
 
 
-@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(
     ("policy", "redundancy", "expected_ratio"),
@@ -154,7 +154,6 @@ def test_growth_moves_what_the_function_moves(model, policy, redundancy, expecte
     assert len(calls) <= 3 * 84 + 4 * computed.BLOCK_ROWS
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("times", [("10s",), ("10s", "70s"), ("10s", "30m")], ids=["once", "overlapping", "apart"])
 @pytest.mark.parametrize("policy", ["hashing.py:Modulo", "hashing.py:Highest", "rendezvous"])
 def test_after_growth_every_chunk_is_where_the_function_puts_it(policy, times, cell):
@@ -174,7 +173,6 @@ def test_after_growth_every_chunk_is_where_the_function_puts_it(policy, times, c
         assert servers == expected
 
 
-@pytest.mark.slow
 def test_a_new_master_continues_the_moves(cell):
     """It fails between two plans: a copy that ends without a master is not recorded as a move."""
     crash = "faults=[{kind: machine-crash, at: 100s, target: {leader: pangu.master}, duration: 30s}]"

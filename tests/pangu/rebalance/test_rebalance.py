@@ -27,6 +27,7 @@ def optimum_bytes(paper: ModelCluster) -> float:
     return float(paper.view.used_bytes.sum()) * len(NEW) / (len(NEW) + len(OLD))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", REBALANCERS)
 def test_p6_every_rebalancer_keeps_the_contract(kind: str):
     check_rebalancer(rebalancer_from(kind))
@@ -149,6 +150,7 @@ def test_p6_lazy_sends_what_is_written_or_repaired_to_the_new_servers():
     assert len(chosen) == 30
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["pangu", "copyset"])
 def test_p6_lazy_keeps_the_contract_of_the_policy_below(kind: str):
     check_placement_policy(rebalancer_from("lazy").placement(placement_from(kind)))

@@ -110,6 +110,7 @@ def list_rounds(planned: backfill.BackfillPlan) -> list[list[int]]:
     return rounds
 
 
+@pytest.mark.slow
 def test_a_group_keeps_the_slot_of_its_primary_while_it_waits_for_its_target():
     groups = (0, 1, 1), (2, 1, 2), (2, 3, 3)
     assert list_rounds(plan(*groups)) == [[0], [1], [2]]
@@ -127,12 +128,14 @@ def test_a_group_gives_way_to_a_more_urgent_one_between_its_steps():
 LOG_ON_SSD = "pangu.commit_seeks=0"
 
 
+@pytest.mark.slow
 def test_an_osd_of_120_is_repaired_as_by_the_model_of_cephs_reservations():
     """102 groups of 9.8 GB take 326 s each, and the reservations need four to six such rounds."""
     result = run_case("ceph-groups-repair-in-parallel", LOG_ON_SSD, "pangu.max_pieces=50000")
     assert 21.5 * 60 < result.metrics["pangu.restore_after_detection_s"] - 600 < 34 * 60
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("groups", "group_bytes", "rounds"), [(32, 187.5e9, (1, 2)), (128, 46.9e9, (1, 2, 3))])
 def test_a_repair_takes_whole_groups(groups: int, group_bytes: float, rounds: tuple[int, ...]):
     settings = f"pangu.placement.groups={groups}", "pangu.max_pieces=15000", "seed=1"
@@ -157,7 +160,6 @@ def test_a_host_that_joins_gets_its_share_at_the_rate_of_its_disks():
 
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize(("settings", "copy_s"), [((), 1), ((CODE,), 2)])
-@pytest.mark.fast
 def test_one_group_is_copied_one_chunk_at_a_time(model: str, settings: tuple[str, ...], copy_s: float):
     """The primary of a code reads four pieces at once, and then sends a fifth on."""
     one_group = "pangu.placement.groups=1", "pangu.dataset.bytes=40MiB"
@@ -169,6 +171,7 @@ def test_one_group_is_copied_one_chunk_at_a_time(model: str, settings: tuple[str
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_a_replaced_disk_gets_its_groups_back_one_at_a_time(model: str):
     metrics = run(model, DISK_IS_REPLACED).metrics
@@ -176,6 +179,7 @@ def test_a_replaced_disk_gets_its_groups_back_one_at_a_time(model: str):
     assert metrics["pangu.balancing_s"] == pytest.approx(metrics["pangu.repaired_bytes"] / MIB, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_a_disk_that_is_replaced_during_its_repair_gets_the_rest_directly(model: str):
     """Each replica is restored once. Those that have gone elsewhere, or were on their way, move back."""
@@ -184,6 +188,7 @@ def test_a_disk_that_is_replaced_during_its_repair_gets_the_rest_directly(model:
     assert 0 < metrics["pangu.balance_moved_bytes"] < metrics["pangu.repaired_bytes"] == lost_bytes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_the_slots_of_a_server_are_divided_among_its_disks(model: str):
     """With one slot the new server sets the pace, by default its busiest disk, and with many slots the longest group."""
@@ -217,6 +222,7 @@ def test_the_master_sends_each_group_from_one_source_to_one_target():
     assert len(set(zip(repairs["source"], repairs["target"], strict=True))) <= 4 < len(repairs["source"]) / 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", [(), (CODE,)])
 @pytest.mark.parametrize(
     ("event", "duration", "size"),
@@ -266,6 +272,7 @@ def test_after_a_storm_every_piece_is_accounted_for_and_back_on_the_disks_of_its
     assert at_home[0] > 0.9
 
 
+@pytest.mark.slow
 def test_a_new_master_continues_the_moves_back_to_a_replaced_disk():
     metrics = build(load(CASES / "failover-forgets-backfill.yaml")).run().metrics
     held_bytes = metrics["pangu.repaired_bytes"]
@@ -274,6 +281,7 @@ def test_a_new_master_continues_the_moves_back_to_a_replaced_disk():
     assert held_bytes / MIB < metrics["pangu.balancing_s"] < held_bytes / MIB + 30
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 def test_a_backfill_takes_three_turns_that_copy_nothing(model: str):
     """Groups go one at a time, and no map is published before the end."""
@@ -289,6 +297,7 @@ def test_a_backfill_takes_three_turns_that_copy_nothing(model: str):
     assert lost_s == pytest.approx(3 * groups_per_disk, rel=0.3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize(
     ("event", "scheme"),

@@ -64,6 +64,7 @@ def count_lost(result) -> int:
     return int(result.tables.column("pangu.replicas_lost", "replicas").sum())
 
 
+@pytest.mark.slow
 @MODELS
 @RULES
 def test_the_pieces_of_a_lost_rack_stay_missing_and_the_result_says_why(model: str, rule: tuple[str, ...]):
@@ -76,6 +77,7 @@ def test_the_pieces_of_a_lost_rack_stay_missing_and_the_result_says_why(model: s
     assert (STAYS_IN_RACK in message) == bool(rule)
 
 
+@pytest.mark.slow
 @MODELS
 @RULES
 def test_they_are_backfilled_when_the_rack_is_replaced(model: str, rule: tuple[str, ...]):
@@ -85,6 +87,7 @@ def test_they_are_backfilled_when_the_rack_is_replaced(model: str, rule: tuple[s
     assert 1200 < result.metrics["pangu.time_at_risk_s"] < 1300
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_rack_with_one_machine_left_gets_one_of_its_two_pieces(model: str):
     stripes = count_lost(run(model, *TWO_STEPS, lose(RACK))) // 2
@@ -92,6 +95,7 @@ def test_a_rack_with_one_machine_left_gets_one_of_its_two_pieces(model: str):
     assert count_lost(result) - result.metrics[REPAIRED] == stripes
 
 
+@pytest.mark.slow
 @MODELS
 @RULES
 def test_a_drain_without_another_place_does_not_finish(model: str, rule: tuple[str, ...]):
@@ -100,6 +104,7 @@ def test_a_drain_without_another_place_does_not_finish(model: str, rule: tuple[s
     assert NO_DISK in find_message(result, "drain-blocked")
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_blocked_drain_continues_when_a_rack_joins(model: str):
     joins = "{kind: machine-add, at: 2m, target: {machine: [r3/m0, r3/m1, r3/m2], mode: all}}"
@@ -112,6 +117,7 @@ def test_a_blocked_drain_continues_when_a_rack_joins(model: str):
     assert NO_DISK in result.tables.column("pangu.drain_blocked", "reason")[0]
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_group_with_a_gap_does_not_keep_its_other_replicas_from_moving(model: str):
     drain = "operations=[{kind: machine-drain, at: 2m, target: {machine: r1/m1}}]"
@@ -120,6 +126,7 @@ def test_a_group_with_a_gap_does_not_keep_its_other_replicas_from_moving(model: 
     assert result.metrics[MISSING] == 48
 
 
+@pytest.mark.slow
 @MODELS
 def test_a_group_waits_for_room_on_its_own_disk(model: str):
     """Under this seed, CRUSH maps both groups to one disk of the last machine. It holds 32 of the 48 replicas."""

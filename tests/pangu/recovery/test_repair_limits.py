@@ -34,17 +34,20 @@ def test_slots_are_named_with_the_cost_that_fills_them(model: str) -> None:
     assert {"pangu.repair.dispatch_cost", "pangu.repair.per_server"} <= set(list_shown_keys(result, "repair"))
 
 
+@pytest.mark.slow
 @both_models
 def test_the_nic_is_shown_if_one_copy_saturates_the_only_target(model: str) -> None:
     assert "cluster.machine.nic" in list_shown_keys(run_three(model, REPLACED, preset="ceph-nvme"), "repair")
 
 
+@pytest.mark.slow
 @both_models
 def test_the_pause_after_each_object_is_named(model: str) -> None:
     """16 objects pause for 1.6 s, and cross the NIC in 0.54 s."""
     assert "pangu.repair.dispatch_cost" in list_shown_keys(run_three(model, REPLACED, preset="ceph"), "repair")
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize(("machines", "limit"), [(1, "servers"), (2, "no_target")])
 def test_a_blocked_drain_says_whether_servers_or_racks_are_missing(model: str, machines: int, limit: str) -> None:
@@ -52,6 +55,7 @@ def test_a_blocked_drain_says_whether_servers_or_racks_are_missing(model: str, m
     assert list_remarks(run_three(model, drain, f"cluster.machines_per_rack={machines}"), "drain") == [limit]
 
 
+@pytest.mark.slow
 @both_models
 @pytest.mark.parametrize("min_pieces", [2, 3])
 @pytest.mark.parametrize("setting", [WRITES, "pangu.placement=crush"])

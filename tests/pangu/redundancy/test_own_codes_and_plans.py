@@ -75,6 +75,7 @@ def durations_s(done: Any) -> Any:
     return (repairs["time_s"] - repairs["started_s"]).to_numpy()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "pieces"),
     [
@@ -141,6 +142,7 @@ def test_a_pipeline_whose_helper_fails_is_planned_again_without_it(run, fault):
     assert done.metrics["pangu.chunks_lost"] == 0
 
 
+@pytest.mark.slow
 def test_clay_reads_its_published_share_and_pays_for_the_seeks(run):
     """d / (d - k + 1) = 13 / 4 pieces (Vajha et al., table 1). A helper seeks once, or 4, 16 or 64 times for 12.7 ms."""
     done = run(CLAY, {"cluster.machine.nic": "100Gbit/s", "pangu.repair": {"rate": "100GB/s", "per_cluster": 1}})
@@ -153,12 +155,14 @@ def test_clay_reads_its_published_share_and_pays_for_the_seeks(run):
     assert np.polyfit(seeks, durations_s(done), 1)[0] == pytest.approx(0.0127, rel=0.05)
 
 
+@pytest.mark.slow
 def test_clay_sends_its_share_over_the_link_of_the_target(run):
     code = {"kind": "clay_code.py:Clay", "k": 10, "m": 4}
     (took_s,) = durations_s(run(PIPELINING, ONE_STRIPE | {PLAN: "direct", CODE: code, "expect": []}))
     assert 3.25 * PIECE_S <= took_s <= 1.05 * 3.25 * PIECE_S
 
 
+@pytest.mark.slow
 def test_clay_reads_k_whole_pieces_while_two_are_missing(run):
     fault = {"faults[0].target": {"disk": "r[56]/m0/d0", "mode": "all"}, "pangu.repair.per_cluster": 1}
     done = run(CLAY, ONE_STRIPE | fault)
@@ -200,6 +204,7 @@ def test_lint_knows_the_shape_of_a_code_without_executing_it():
         load(CLAY, ["pangu.redundancy={_replace: true, kind: 'clay_code.py:Clay'}"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("path", "what"), [(CLAY, "clay_code.py:Clay"), (PIPELINING, "repair_pipelining.py:Pipelining")])
 def test_the_batched_model_rejects_them_before_it_starts(path, what, tmp_path):
     message = f"the batched model cannot run {what}"

@@ -48,6 +48,7 @@ class RealStripe:
             return False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CODES)
 def test_a_set_of_losses_is_fatal_exactly_if_the_bytes_cannot_be_decoded(name: str) -> None:
     real = RealStripe(name)
@@ -57,6 +58,7 @@ def test_a_set_of_losses_is_fatal_exactly_if_the_bytes_cannot_be_decoded(name: s
             assert code.is_fatal(mask_of(missing)) != real.decodes(missing), missing
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CODES)
 def test_the_pieces_that_a_repair_reads_give_the_bytes_of_the_piece(name: str) -> None:
     real = RealStripe(name)

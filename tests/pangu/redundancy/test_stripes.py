@@ -185,6 +185,7 @@ def test_a_read_fails_where_too_few_pieces_are_left():
     harness.do(read())
 
 
+@pytest.mark.slow
 def test_pieces_leave_a_server_that_is_drained_and_fill_new_ones_by_the_rule_of_their_stripes():
     new = ["r7/m0", "r7/m1"]
     harness = coded(chunks=200, absent=new, rebalance={"kind": "threshold", "threshold": 0.0001})
@@ -268,6 +269,7 @@ def _about_to_code() -> tuple[CellHarness, Any]:
     return harness, attempt.order
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_s", [1, 3, 5.5, "synced", "logged"])
 @pytest.mark.parametrize("victim", ["master", "encoder", "target", "disks of a target"])
 def test_coding_survives_a_crash_at_every_step(victim: str, after_s: float | str):
@@ -318,6 +320,7 @@ def test_a_piece_that_turns_up_beside_another_is_rebuilt_elsewhere():
     assert stored_bytes(harness) == 6 * CHUNK
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 def test_every_policy_places_replicas_and_stripes_side_by_side(kind: str):
     harness = coded(chunks=16, racks=10, placement=kind)

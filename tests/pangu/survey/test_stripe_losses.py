@@ -51,6 +51,7 @@ def test_every_policy_places_wide_stripes_on_different_servers(kind: str) -> Non
     assert layout.used_bytes.sum() / layout.lengths.sum() == 16 / 12
 
 
+@pytest.mark.slow
 def test_pangu_keeps_wide_stripes_even_and_in_as_many_power_domains_as_there_are() -> None:
     layout = _layout("rs-6-3", "pangu", 14, 4, 12_000)
     assert all(len(set(row)) == 7 for row in layout.view.power_domain[layout.rows].tolist())
@@ -62,6 +63,7 @@ def test_a_window_that_is_narrower_than_a_stripe_is_rejected() -> None:
         _layout("lrc-12-2-2", "node-group", 18, 4, 12)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "failures"), [("rs-4-2", 3), ("rs-4-2", 4), ("lrc-4-2-1", 3), ("lrc-4-2-1", 4)])
 def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: int, monkeypatch) -> None:
     monkeypatch.setattr("feitian_sim.pangu.survey.bursts._ALL_BURSTS", 0)

@@ -101,6 +101,7 @@ def test_copysets_against_the_exact_form_over_permutations(width: int, failures:
     assert found.chunks_per_incident == pytest.approx(per_set, rel=0.05)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("servers", "failures", "chunks"), [(1000, 10, 400_000), (300, 6, 100_000), (1000, 4, 1_000_000)]
 )
@@ -180,6 +181,7 @@ def test_movement_of_a_strawman_and_the_optimum():
     assert growth_optimum(900, 100) == 0.1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["crush", "rendezvous"])
 def test_without_a_spare_rack_the_replicas_of_a_removed_rack_have_no_legal_place(kind: str):
     """By hand: with as many racks as replicas, each rack has a third of all replicas."""

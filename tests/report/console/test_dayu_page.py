@@ -105,6 +105,7 @@ def test_the_page_alone_gives_the_digest_of_the_command_line(source: Source, ans
     assert client.get("/run", headers=TOKEN).status_code == 200
 
 
+@pytest.mark.slow
 def test_nothing_is_reported_or_done_without_the_token(source: Source):
     client = client_of(source)
     assert "kuafu.proxy" not in client.get("/").text
@@ -127,7 +128,6 @@ def test_an_answer_to_a_gate_that_is_gone_is_not_used_for_the_next(source: Sourc
     assert "your answer was not used" in reply.json["error"]
 
 
-@pytest.mark.fast
 def test_a_version_without_a_rollback_says_so(source: Source):
     text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
         "strategy: {", "strategy: {on_alarm: pause, "

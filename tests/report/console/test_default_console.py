@@ -16,6 +16,8 @@ from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.console import page
 from feitian_sim.report.data.stored_run import StoredRun
 
+pytestmark = pytest.mark.slow
+
 
 def run_idle(tmp_path: Path, expected: ExitCode = ExitCode.DONE) -> Path:
     """Run one idle machine with figures, and return the results folder."""

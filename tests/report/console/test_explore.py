@@ -25,6 +25,7 @@ def of_another_format(folder: Path) -> None:
     (folder / "manifest.json").write_text(json.dumps(manifest | {"schema_version": 0}), encoding="utf-8")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("spoil", "options", "message"),
     [
@@ -62,6 +63,7 @@ def test_a_view_of_an_older_table_is_hidden_and_the_others_work(copy: Path):
     assert [view["id"] for view in page.document(StoredRun(copy))["views"]] == ["state", "disk", "missing"]
 
 
+@pytest.mark.slow
 def test_a_run_of_a_comparison_has_the_verdict_of_its_variant_and_names_the_others(tmp_path: Path):
     (tmp_path / "two.yaml").write_text(
         "name: two\nduration: 5s\nruns: 2\ncluster: {racks: 1, machines_per_rack: 1}\n"

@@ -55,6 +55,7 @@ def test_a_stripe_that_lacks_a_piece_is_shown_on_all_its_machines(coded: Path):
     assert [sum(at(changes, time_s).values()) for time_s in left.index] == left.tolist()
 
 
+@pytest.mark.slow
 def test_the_repair_traffic_of_a_code_has_what_was_read(coded: Path):
     curves = {curve.title: curve for curve in curves_of(StoredRun(coded))}
     assert "Stripes and chunks degraded" in curves
@@ -107,6 +108,7 @@ def test_changes_say_what_the_samples_say():
     assert all(at(changes, time_s) == at(Changes(places, times_s, values), time_s) for time_s in range(50))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "machines"),
     [

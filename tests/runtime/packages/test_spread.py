@@ -7,6 +7,7 @@ import pytest
 from tests.support.runtime.spread_harness import PACKAGE, Harness
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [10, 100, pytest.param(300, marks=pytest.mark.slow)])
 def test_the_spread_is_close_to_the_best_possible(nodes: int) -> None:
     """At most 20 % above the bound, which nothing can undercut."""
@@ -27,6 +28,7 @@ def test_a_source_alone_takes_longer_with_each_machine(nodes: int) -> None:
     assert harness.spread_s() == pytest.approx(nodes * harness.sending_s, rel=0.01)
 
 
+@pytest.mark.slow
 def test_all_get_it_when_the_source_dies_after_it_has_sent_each_piece() -> None:
     harness = Harness(30)
     harness.start()

@@ -78,6 +78,7 @@ EMPTY = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("text", "settings", "names"), EMPTY, ids=[row[2] for row in EMPTY])
 def test_an_empty_subclass_changes_nothing(tmp_path: Path, text: str, settings: tuple[str, ...], names: str) -> None:
     assert {name for row in EMPTY for name in row[2].split()} == set(COMPONENTS)
@@ -110,6 +111,7 @@ def test_a_repair_planner_sets_time_order_and_servers_also_after_a_failover(tmp_
     assert "r4/m0" not in set(repairs["source"])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "settings", "name", "body", "metric", "expected"),
     [
@@ -149,6 +151,7 @@ def test_an_override_decides(
     assert result.metrics[metric] == pytest.approx(expected, rel=0.1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "name", "method"),
     [
@@ -190,6 +193,7 @@ def test_mistakes_are_found_before_the_run(tmp_path: Path, setting: str, message
         _load(tmp_path, STORAGE, _write(tmp_path, "repair_planner", "size: int = 1"), setting)
 
 
+@pytest.mark.slow
 def test_a_page_handler_skips_steps(tmp_path: Path) -> None:
     body = """
         def runs_step(self, visit, number, left_ns): return False
@@ -198,6 +202,7 @@ def test_a_page_handler_skips_steps(tmp_path: Path) -> None:
     assert _run(tmp_path, WEB, _write(tmp_path, "page_handler", body)).metrics["plugin.page_s.max"] == 0
 
 
+@pytest.mark.slow
 def test_an_idle_controller_changes_no_metric_and_no_warning(tmp_path: Path) -> None:
     _write(tmp_path, "controller", "def run(self): yield self.sleep('1s')")
     reads = "{kind: read, start: 50s, arrival: {kind: poisson, rate: 5/s}}"
@@ -210,6 +215,7 @@ def test_an_idle_controller_changes_no_metric_and_no_warning(tmp_path: Path) -> 
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("member", [1, 2])
 def test_a_controller_and_an_election_timer_move_the_leader(tmp_path: Path, member: int) -> None:
     timer = f"def choose_timeout_ns(self, uniform): return SECOND * (1 if self.member == {member} else 2)"
@@ -229,6 +235,7 @@ def test_a_misspelt_method_gets_a_warning(tmp_path: Path) -> None:
     assert any("did you mean compute_delay_ns" in warning.message for warning in loaded.warnings)
 
 
+@pytest.mark.slow
 def test_a_controller_replaces_a_machine_by_a_spare(tmp_path: Path) -> None:
     body = """
         def run(self):
@@ -260,6 +267,7 @@ def test_further_replicas_stay_unread_until_the_controller_lowers_their_number(t
     assert (metrics["plugin.dropped_s.count"], metrics["plugin.dropped_s.mean"]) == (4, pytest.approx(50, abs=4))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", ["batched", "explicit"])
 def test_late_ends_one_instance_after_its_first_minute(model: str) -> None:
     metrics = build(load(EXAMPLES / "late.yaml", [f"fuxi.model={model}"])).run().metrics
@@ -267,6 +275,7 @@ def test_late_ends_one_instance_after_its_first_minute(model: str) -> None:
     assert 500 < metrics["plugin.longest_time_left_s.max"] < 700
 
 
+@pytest.mark.slow
 def test_tetris_is_near_a_plain_script_of_its_algorithm() -> None:
     metrics = build(load(EXAMPLES / "tetris.yaml")).run().metrics
     assert [metrics[f"fuxi.job_completion_s.{name}"] for name in ("max", "mean")] == pytest.approx([645, 414], rel=0.08)
@@ -288,6 +297,7 @@ def test_an_example_is_short_and_uses_no_private_name(name: str) -> None:
 IDLE = "\ndef run(self): yield self.sleep('1s')"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "body", "message"),
     [
@@ -326,6 +336,7 @@ def test_an_unused_option_changes_nothing(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("statement", "message"),
     [

@@ -80,11 +80,13 @@ def test_an_exception_in_a_request_names_its_file_and_line(tmp_path: Path):
         build(load(_edited(LOAD, tmp_path, "client.read,", "client.raed,"), SHORT)).run()
 
 
+@pytest.mark.slow
 def test_the_examples_pass_their_contract_tests():
     check_load(LOAD, SHORT)
     check_fault(FAULT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [

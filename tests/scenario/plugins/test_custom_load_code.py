@@ -153,6 +153,7 @@ def test_jobs_and_tasks_of_the_users_own(tmp_path: Path) -> None:
     assert list(ended["work_s"]) == [1 + 2 + 3 + 5, 1 + 2 + 3 + 4 + 5]
 
 
+@pytest.mark.slow
 def test_a_program_reads_a_part_of_its_files(tmp_path: Path) -> None:
     """A quarter of the dataset is read in each of two jobs, and once more what the attempt that failed had read."""
     ran = build(load(_files(tmp_path, _TASKS.replace("NAME", "Steps")))).run()
@@ -178,6 +179,7 @@ def test_a_wrong_class_is_rejected_with_its_place(tmp_path: Path, job: str, mess
         load(_files(tmp_path, job))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("job", "message"),
     [

@@ -168,6 +168,7 @@ def test_every_choice_is_covered() -> None:
     assert {choice.key for subsystem in SUBSYSTEMS for choice in subsystem.choices} <= KINDS.keys()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", ["ValueError", "ScenarioError"])
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_exception_names_its_file_and_line(kind: str, error: str, tmp_path: Path) -> None:
@@ -176,6 +177,7 @@ def test_an_exception_names_its_file_and_line(kind: str, error: str, tmp_path: P
     assert f"{PLACE}1: {error}: planted" in str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("command", "kind"),
     [
@@ -228,6 +230,7 @@ def test_a_method_inherited_from_a_neighbouring_file_is_named(tmp_path: Path) ->
         feitian_sim.run(file, overrides={"pangu.heartbeat.detector": "derived.py:Derived"}, output=tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_wrong_signature_is_rejected_at_load(kind: str, tmp_path: Path) -> None:
     file = write(tmp_path, KINDS[kind])
@@ -246,6 +249,7 @@ WRONG_RESULTS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "result"), WRONG_RESULTS)
 def test_a_wrong_result_names_the_method(kind: str, result: str, tmp_path: Path) -> None:
     file = write(tmp_path, KINDS[kind])
@@ -255,6 +259,7 @@ def test_a_wrong_result_names_the_method(kind: str, result: str, tmp_path: Path)
         build(load(file)).run()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("body", ["raise ValueError('planted')", "return None", "return 999"])
 def test_a_broken_policy_beside_a_sound_one_fails_an_assessment(body: str, tmp_path: Path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)

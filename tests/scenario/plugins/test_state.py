@@ -104,6 +104,7 @@ def helper(scenario: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     sys.modules.pop("state_helper", None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("origin", ["file", "session"])
 def test_each_run_of_a_study_equals_that_run_alone(origin: str, scenario: Path, helper: Any) -> None:
     session: dict[str, Any] = {"__name__": "notebook"}
@@ -137,6 +138,7 @@ def test_a_helper_that_is_edited_between_runs_is_rejected(scenario: Path) -> Non
         build(loaded)
 
 
+@pytest.mark.slow
 def test_surveys_shared_layouts_and_durability_runs_start_afresh(scenario: Path) -> None:
     settings = ["pangu.placement=policies.py:Placement", "pangu.rebalance={kind: 'policies.py:Once', interval: 40s}"]
     loaded = load(scenario, [*settings, "pangu.model=batched", "pangu.share_layout=true"])

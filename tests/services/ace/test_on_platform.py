@@ -14,6 +14,9 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.services.ace.page_steps import PageSteps
 from feitian_sim.services.ace.wiring import AceCell
 
+pytestmark = pytest.mark.slow
+
+
 TEXT = """\
 name: ace-on-platform
 duration: 50s
@@ -46,7 +49,6 @@ shennong:
 """
 
 
-@pytest.mark.slow
 def test_no_request_is_lost_while_routers_and_control_servers_get_another_version():
     platform = build(load_text(TEXT + UPGRADE))
     installed: Counter[str] = Counter()
@@ -102,7 +104,6 @@ load:
 """
 
 
-@pytest.mark.slow
 def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     platform = build(load_text(SHOP))
     platform.run()
@@ -120,7 +121,6 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     assert np.count_nonzero(took_s > 1.7 * np.median(took_s)) == pytest.approx(20, abs=1)
 
 
-@pytest.mark.slow
 def test_the_deadline_of_a_page_reaches_its_tables_objects_and_databases(monkeypatch: pytest.MonkeyPatch):
     """The clients of all three would wait for seconds by themselves. The shared lookup of a schema is exempt."""
     longest_ns: Counter[str] = Counter()
@@ -145,7 +145,6 @@ def test_the_deadline_of_a_page_reaches_its_tables_objects_and_databases(monkeyp
         assert 600 * MILLISECOND < longest_ns[name] < 700 * MILLISECOND, name
 
 
-@pytest.mark.slow
 def test_an_alarm_says_that_pages_end_with_errors():
     def alarms(errors: str) -> int:
         text = TEXT.replace("start: 1s}", f"start: 1s, errors: {errors}}}") + ALARM

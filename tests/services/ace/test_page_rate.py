@@ -25,6 +25,7 @@ load: [{kind: web, application: shop, start: 20s, arrival: {kind: poisson, rate:
 """
 
 
+@pytest.mark.slow
 def test_the_first_seconds_have_the_stated_rate():
     # If arrivals were the starts of visits, it would be 14 pages a second.
     assert build(load_text(SHOP)).run().metrics["ace.pages_per_s"] == pytest.approx(50, rel=0.2)

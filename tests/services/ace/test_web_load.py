@@ -72,6 +72,7 @@ def visitors(harness: AceHarness, **config):
     return load
 
 
+@pytest.mark.slow
 def test_pages_come_at_the_rate_and_in_the_mix_that_were_requested():
     harness = AceHarness(versions=[{"version": "1.0", "start": "1s"}])
     load = visitors(harness, visit=4, think="100ms", pages={"home": 3, "buy": 1}, stop="68s")
@@ -83,6 +84,7 @@ def test_pages_come_at_the_rate_and_in_the_mix_that_were_requested():
     assert not load.check()
 
 
+@pytest.mark.slow
 def test_the_same_visits_come_whatever_the_application_does():
     def started(**application) -> list[tuple[float, str]]:
         harness = AceHarness(versions=[{"version": "1.0", "start": "1s", **application}])

@@ -58,6 +58,7 @@ def code_of(steps: Any) -> Any:
         return error.code
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("victim", ["source", "target"])
 def test_an_instance_boots_again_when_a_host_is_paused_after_the_switch(harness: InstanceHarness, victim: str):
     """The paused one must not continue with what it has of the instance."""
@@ -85,6 +86,7 @@ def caught(steps: Any) -> Any:
         yield from steps
 
 
+@pytest.mark.slow
 def test_an_instance_stays_when_the_master_dies_before_its_switch_is_in_the_log(harness: InstanceHarness):
     """Its source must not have been notified that it moves."""
     name = harness.run()
@@ -117,6 +119,7 @@ def test_a_reboot_ends_the_migration_that_it_interrupts(harness: InstanceHarness
     assert harness.do(code_of(client.migrate(name))) == [None]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", ["migrate", "start"])
 def test_a_late_copy_for_a_snapshot_does_not_fence_the_instance(monkeypatch: pytest.MonkeyPatch, change: str):
     """The first command to copy is delayed, and the instance is meanwhile sent to another host."""

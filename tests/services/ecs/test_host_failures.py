@@ -12,6 +12,7 @@ def harness() -> InstanceHarness:
     return InstanceHarness()
 
 
+@pytest.mark.slow
 def test_instances_of_a_host_that_died_with_the_master_start_elsewhere(harness: InstanceHarness):
     name = harness.run()
     if harness.host_of(name) != harness.master:

@@ -10,6 +10,7 @@ from feitian_sim.services.ecs.placement import POLICIES, Capacity, HostPolicy, H
 from feitian_sim.testing import check_host_policy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", list(POLICIES))
 def test_host_policies_keep_their_contract(kind):
     check_host_policy(POLICIES[kind]())
@@ -72,6 +73,7 @@ def _scores(kind, hosts, need, host):
     return sum(share) if kind == "best-fit" else -sum(share)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["first-fit", "best-fit", "worst-fit", "dot-product"])
 def test_the_vectorised_choice_is_that_of_a_loop_over_hosts(kind):
     draws = Simulation(seed=3).stream("needs")

@@ -27,6 +27,7 @@ def test_a_program_that_is_not_there_is_rejected_before_the_run():
         build(load_text(TEXT.replace("ECS", "").replace("PROGRAM", "program: lod")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("ecs", "metric"),
     [

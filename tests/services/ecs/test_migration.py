@@ -20,6 +20,7 @@ def harness_of(memory_mb: int, rate_mb: int) -> EcsHarness:
     return EcsHarness(cluster=cluster, flavours=flavours, migration={"rate": f"{rate_mb}MB/s"})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("memory_mb", "rate_mb", "dirty_mb", "rounds", "total_s", "downtime_ms"),
     [(4096, 1000, 200, 2, 5.079, 163.8), (8192, 1250, 625, 5, 12.902, 204.8)],

@@ -58,6 +58,7 @@ def _can_write(harness: InstanceHarness, guest: Guest, segment: int, value: byte
     return guest.owner.alive and bool(process.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", ["ecs.master", "nuwa.server"])
 def test_instances_run_on_while_a_control_plane_is_away(harness: InstanceHarness, role: str):
     guest = _run_apart_from_master(harness)
@@ -73,6 +74,7 @@ def test_instances_run_on_while_a_control_plane_is_away(harness: InstanceHarness
     assert _can_write(harness, guest, segment=0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("segment", [0, 1, 2], ids=["open before", "created by the next boot", "new"])
 def test_a_superseded_boot_writes_to_no_segment(harness: InstanceHarness, segment: int):
     old = _run_apart_from_master(harness)
@@ -97,6 +99,7 @@ def test_the_generations_of_the_next_master_are_later(harness: InstanceHarness):
     assert _guest(harness, old.id).disk(SYSTEM_DEVICE).fence > old.disk(SYSTEM_DEVICE).fence
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("segment", [0, 1], ids=["open before", "new"])
 def test_a_deleted_instance_neither_writes_nor_leaves_files(harness: InstanceHarness, segment: int):
     old = _run_apart_from_master(harness)

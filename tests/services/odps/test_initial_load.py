@@ -20,6 +20,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("machine", "at"),
     [

@@ -42,6 +42,7 @@ def test_a_query_runs_as_a_job_and_gives_the_answer_of_its_rows(folder: Path) ->
     assert job["instances"] > 3, "the table is read by several instances"
 
 
+@pytest.mark.slow
 def test_partitions_that_a_query_does_not_need_are_not_read(folder: Path) -> None:
     harness = OdpsHarness(folder, tables=[SALES])
     found = harness.run(
@@ -53,6 +54,7 @@ def test_partitions_that_a_query_does_not_need_are_not_read(folder: Path) -> Non
     assert one < every
 
 
+@pytest.mark.slow
 def test_insert_overwrite_replaces_a_partition_and_insert_into_adds(folder: Path) -> None:
     harness = OdpsHarness(folder, tables=[SALES])
     harness.run("CREATE TABLE best (shop STRING, total BIGINT) PARTITIONED BY (day STRING)")
@@ -77,6 +79,7 @@ def test_a_table_is_deleted_when_its_lifecycle_ends(folder: Path, monkeypatch: p
     assert harness.run("SHOW TABLES") == [("long",), ("sales",)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "code", "phrase"),
     [
@@ -117,6 +120,7 @@ def test_on_a_table_with_statistics_alone_queries_run_by_size(folder: Path) -> N
     assert "500000 rows" in harness.run("DESC copy")[-1][2]
 
 
+@pytest.mark.slow
 def test_queries_share_the_quota_of_their_project(folder: Path) -> None:
     """With one query at a time the others wait in their order."""
     harness = OdpsHarness(folder, tables=[SALES], projects={"default": {"queries": 1}})
@@ -129,6 +133,7 @@ def test_queries_share_the_quota_of_their_project(folder: Path) -> None:
     assert started[1] >= ended[0]
 
 
+@pytest.mark.slow
 def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> None:
     harness = OdpsHarness(folder, tables=[SALES], projects={"default": {"storage": "40kB"}})
     harness.run("CREATE TABLE few AS SELECT shop FROM sales LIMIT 3")
@@ -142,6 +147,7 @@ def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> No
     assert not namespace.names(rejected)
 
 
+@pytest.mark.slow
 def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path) -> None:
     harness = OdpsHarness(folder, tables=[SALES], costs={"start": "5s"})
     answers = harness.start("SELECT shop, sum(amount) AS total FROM sales GROUP BY shop ORDER BY shop")
@@ -240,6 +246,7 @@ class WordCount:
         yield key, sum(values)
 
 
+@pytest.mark.slow
 def test_f7_a_users_mapreduce_program_runs_over_a_table(folder: Path) -> None:
     harness = OdpsHarness(folder, tables=[SALES], programs={"own.py:WordCount": WordCount()})
     harness.run("CREATE TABLE letters (letter STRING, times BIGINT)", "jar own.py:WordCount sales letters")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -16,6 +17,7 @@ def bytes_of(content):
     return [(run.source, run.start_bytes + at) for run in content for at in range(run.size_bytes)]
 
 
+@pytest.mark.slow
 @given(CONTENTS, CONTENTS, st.integers(0, 50), st.integers(0, 50))
 def test_parts_and_sums_are_those_of_the_bytes(one, other, start, end):
     assert bytes_of(joined([one, other])) == bytes_of(one) + bytes_of(other)

@@ -54,6 +54,7 @@ def test_levelled_writes_as_much_as_its_levels_and_factor_say():
     assert level3 > 60_000
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("memtables", "published"), [(555, 1.111), (155, 1.555)])
 def test_levelled_takes_the_space_of_its_closed_form(memtables, published):
     """All levels full: 1 + 1/10 + 1/100 + ... of the last one. With a fifth of the last one, half as much again

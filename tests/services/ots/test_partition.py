@@ -398,6 +398,7 @@ def test_writes_continue_while_a_memtable_is_written_to_a_file():
     assert harness.cell.table("ots.stall") == []
 
 
+@pytest.mark.slow
 def test_writes_wait_when_too_much_is_not_compacted():
     """A slow compaction holds writes up, and it can be seen for how long."""
     harness = TableHarness(merge_rate="100kB/s", stall_files=4)
@@ -521,6 +522,7 @@ def test_a_split_copies_nothing():
     assert moved < 10_000 < half.partition.size_bytes
 
 
+@pytest.mark.slow
 def test_a_log_of_few_rows_is_cut_too():
     """Rows that are written again and again fill the log, and not the memory. So does what is known of requests."""
     harness = TableHarness(dedup_window="1ms")

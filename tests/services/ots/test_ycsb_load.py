@@ -133,6 +133,7 @@ def test_a_load_that_does_not_fit_its_table_is_rejected(tables: str, load: str, 
         platform(f"ots: {{tables: [{tables}]}}\nload: [{{kind: ycsb, {load}clients: 1}}]\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("records", [0, 200])
 def test_ordered_insertions_rise_behind_all_records_and_can_be_read(records: int) -> None:
     running = platform(

@@ -41,6 +41,7 @@ def make_harness(**database: Any) -> RdsHarness:
     return RdsHarness(beside=oss, program=program, **{"dataset": {"kind": "bank"}, "backup": backup, **database})
 
 
+@pytest.mark.slow
 def test_a_new_database_starts_with_the_state_of_the_instant():
     harness = make_harness()
     client = harness.client()

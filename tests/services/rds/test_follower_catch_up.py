@@ -85,6 +85,7 @@ def test_a_planned_switchover_waits_for_a_standby_that_is_catching_up() -> None:
 SMALL_LOG = {"storage": {"keep_redo": "2KiB", "log": "64KiB", "buffer": "1MiB"}, "tables": [{"name": "t", "row": "1KiB"}]}
 
 
+@pytest.mark.slow
 def test_a_read_replica_of_a_busy_primary_copies_the_pages_once() -> None:
     harness = BusyHarness(replicas=1, **SMALL_LOG)
     harness.restart("db-replica-1")
@@ -95,6 +96,7 @@ def test_a_read_replica_of_a_busy_primary_copies_the_pages_once() -> None:
     assert harness.member("db-replica-1").applied_lsn >= target_lsn
 
 
+@pytest.mark.slow
 def test_a_slow_standby_copies_the_pages_once_although_its_backlog_outlasts_the_timeout() -> None:
     harness = BusyHarness(**SMALL_LOG)
     harness.disks["db-2", "vdb"].flush_ns = 40 * MILLISECOND

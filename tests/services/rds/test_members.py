@@ -135,6 +135,7 @@ def test_a_standby_that_lacks_commits_does_not_take_over_unless_it_may():
         assert harness.do(client.transaction(read_all)) == [{1: 1} if may else {1: 1, 2: 2}]
 
 
+@pytest.mark.slow
 def test_a_standby_that_is_too_far_behind_is_copied_from_nothing():
     harness = RdsHarness(
         replication={"standby_timeout": "1s"}, storage={"keep_redo": "0B", "log": "64KiB", "buffer": "1MiB"}
@@ -150,6 +151,7 @@ def test_a_standby_that_is_too_far_behind_is_copied_from_nothing():
     assert harness.do(client.transaction(read_all)) == [{key: key for key in range(1000)}]
 
 
+@pytest.mark.slow
 def test_a_standby_catches_up_with_more_redo_than_its_log_has_room_for():
     storage = {"keep_redo": "1MiB", "log": "64KiB", "buffer": "1MiB"}
     harness = RdsHarness(replication={"standby_timeout": "1s"}, storage=storage)
@@ -256,6 +258,7 @@ def test_each_message_needs_a_permission_on_its_database():
     assert harness.do(client.transaction(put(1, 2))) == [ACCESS_DENIED]
 
 
+@pytest.mark.slow
 def test_a_replica_shows_states_that_were_and_reports_its_lag():
     harness = RdsHarness(replicas=1, dataset={"kind": "bank"}, replication={"apply_cpu": "5ms", "appliers": 1})
     client = harness.client()

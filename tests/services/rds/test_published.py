@@ -42,6 +42,7 @@ def committed_per_s(threads: int, *, standby: bool) -> float:
     return done / 4
 
 
+@pytest.mark.slow
 def test_a_commit_with_a_distant_standby_takes_its_flush_and_a_round_trip():
     """1 / (1/273 + 0.078) = 12.2 a second."""
     assert committed_per_s(1, standby=False) == pytest.approx(ALONE_PER_S, rel=0.03)

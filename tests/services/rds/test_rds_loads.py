@@ -72,6 +72,7 @@ def test_the_published_configurations_of_benchbase_can_be_read(name, data_dir):
     assert account.kept == account.rows - (22 if name == "chbenchmark" else 0)
 
 
+@pytest.mark.slow
 def test_other_mixes_run_on_plain_records(tmp_path):
     (tmp_path / "mix.xml").write_text(
         "<parameters><works><work><weights>1,1,1,1,1</weights></work></works><transactiontypes>"
@@ -108,7 +109,6 @@ def test_a_load_without_its_dataset_is_rejected():
         oltp(harness, clients=1, database="other")
 
 
-@pytest.mark.fast
 def test_what_the_clients_of_a_bank_read_has_always_the_same_sum():
     harness = RdsHarness(dataset={"kind": "bank"}, replicas=1, replication={"session": "3s"})
     config = {"kind": "rds-bank", "database": "db", "start": "3s", "operations": 150, "think": "50ms"}

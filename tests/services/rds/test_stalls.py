@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.scenario import build, load_text
+
+pytestmark = pytest.mark.slow
+
 
 TEXT = """\
 name: too-small

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load
 from tests.support.paths import REPOSITORY
@@ -11,6 +13,7 @@ from tests.support.paths import REPOSITORY
 _SCENARIO = REPOSITORY / "tests" / "data" / "services" / "ecs-hosts-cut-off-from-their-masters.yaml"
 
 
+@pytest.mark.slow
 def test_a_member_serves_until_it_is_fenced_and_is_not_promoted_afterwards():
     platform = build(load(_SCENARIO))
     downs: list[tuple[int, Any]] = []

@@ -190,6 +190,7 @@ def committed_per_s(threads: int, *, groups: bool) -> float:
     return done / 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("threads", [1, 4, 16])
 def test_group_commit_gives_the_published_gain(threads):
     """A commit waits for one to two flushes: 4 threads give 2 to 4 times the commits of one; published: 2.2."""
@@ -202,6 +203,7 @@ def test_group_commit_gives_the_published_gain(threads):
         assert found == pytest.approx(GROUPED[4], rel=0.15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("threads", [1, 4, 16])
 def test_without_group_commit_threads_gain_nothing(threads):
     """One flush for each commit: flat in the threads. Fitted on one thread with group commit alone."""

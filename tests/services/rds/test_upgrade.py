@@ -44,7 +44,6 @@ def test_a_standby_is_upgraded_before_its_primary_which_hands_over_in_no_time():
     assert ran.metrics["rds.longest_commit_pause_s"] < 2
 
 
-@pytest.mark.fast
 def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_restarts():
     operator = "load: [{kind: maintenance, role: rds.agent, start: 15s, stop: 30s, think: 1s, duration: 2s}]\n"
     platform = build(load_text(TEXT.partition("load:")[0] + operator))

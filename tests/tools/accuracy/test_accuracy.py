@@ -118,6 +118,7 @@ def test_idle_time_that_dilutes_the_bottleneck_is_found(monkeypatch):
     assert "lengthening: idle time changes hardware.busiest_uplink_ratio" in evaluate(trial_of(READS), ["lengthening"])
 
 
+@pytest.mark.slow
 def test_a_latency_that_leaves_out_a_wait_breaks_littles_law():
     trial = trial_of(READS)
     assert not evaluate(trial, ["littles-law"])
@@ -170,6 +171,7 @@ def test_slow_workers_in_the_batched_fuxi_are_found(monkeypatch, instances, orac
     }
 
 
+@pytest.mark.slow
 def test_a_cost_that_rises_for_less_data_is_found(monkeypatch):
     trial = trial_of(REPLACEMENT.replace("pangu: {", "pangu: {model: batched, "))
     monkeypatch.setattr(metamorphic, "simulate", lambda _: replace(trial.run(), cpu_s=1e6))
@@ -193,6 +195,7 @@ def test_a_campaign_writes_and_shrinks_a_finding(monkeypatch, tmp_path, capsys):
     assert campaign.main(["--replay", str(tmp_path / "seed-1-0.shrunk.yaml"), "--oracle", "progress"]) == 1
 
 
+@pytest.mark.slow
 def test_a_campaign_resumes_from_its_log_and_generates_the_table(tmp_path, capsys):
     comparisons = {"batched model": [["p50", "reads", 1.0, 1.1, 1, "agrees"], ["p50", "reads", 1, 9, 1, "overloaded"]]}
     record = {"number": 0, "family": "requests", "cause": "", "findings": {}, "comparisons": comparisons, "cpu_s": 60}
@@ -255,6 +258,7 @@ def test_an_answer_that_depends_on_the_request_budget_is_found(monkeypatch):
     assert any("four times pangu.request_budget" in cause for cause in evaluate(trial_of(CLOSED_LOAD), ["sample-sizes"]))
 
 
+@pytest.mark.slow
 def test_a_withheld_metric_is_no_quantity_and_is_counted(monkeypatch):
     shortfall = Shortfall(key="", reason="planted", metrics=f"{REPAIR_METRICS} pangu.chunks_lost")
     monkeypatch.setattr(BatchedRuns, "find_shortfalls", lambda *_: [shortfall])

@@ -29,6 +29,7 @@ def reads():
     return loaded, build(loaded).run()
 
 
+@pytest.mark.slow
 def test_right_figures_have_no_finding(reads):
     assert not list(check_figures(*reads))
 
@@ -75,6 +76,7 @@ def runs(reads):
     return {"reads": reads, "jobs": (jobs, build(jobs).run()), "repair": (repair, build(repair).run())}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("run", "function", "causes"),
     [
@@ -107,6 +109,7 @@ def test_a_doubled_overlay_is_found(runs, monkeypatch, run, function, causes):
     assert [cause for cause in causes if cause not in reported] == []
 
 
+@pytest.mark.slow
 def test_the_requests_of_a_lock_load_are_its_acquisitions():
     loaded = load(REPOSITORY / "scenarios/nuwa/election-and-locks.yaml", ("duration=30s", "faults=[]", "warmup=0s"))
     result = build(loaded).run()

@@ -10,6 +10,9 @@ from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.tools.accuracy.warmup import check_warmup
 
+pytestmark = pytest.mark.slow
+
+
 _READS = """
 name: warmup
 duration: 20s
@@ -59,7 +62,6 @@ def test_a_cache_that_holds_the_table_always_hits_once_it_is_warm():
     assert not list(check_warmup(loaded, result))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_a_detected_warmup_gives_the_utilization_of_a_given_one(model):
     settings = (

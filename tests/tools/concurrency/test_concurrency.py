@@ -21,12 +21,14 @@ def test_every_kind_of_closed_load_has_a_workload() -> None:
     assert {workload.load["kind"] for workload in WORKLOADS} == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", ["mix", "logs", "keys", "one-warehouse"])
 def test_no_handler_keeps_out_the_request_for_which_it_waits(workload: str) -> None:
     outcome = evaluate(CASES[f"{workload}.narrow"], seed=1)
     assert not outcome.cause, outcome
 
 
+@pytest.mark.slow
 def test_primaries_that_are_each_others_secondaries_write_at_the_rate_of_the_nics() -> None:
     run = measure(CASES["blocks.ceph-nvme"].create_scenario(128, seed=1), 128)
     assert not run.failed_calls
@@ -35,11 +37,13 @@ def test_primaries_that_are_each_others_secondaries_write_at_the_rate_of_the_nic
     assert 2980 / 2 < run.successes_per_s < 2980 * 3 / 2
 
 
+@pytest.mark.slow
 def test_a_full_chunk_rejects_a_long_queue_of_appenders() -> None:
     case = replace(CASES["append-one-file.defaults"], settings={"pangu.chunk_size": "16MiB", "load[0].limit": 800})
     assert measure(case.create_scenario(800, seed=1), 800).succeeded == 800
 
 
+@pytest.mark.slow
 def test_a_healthy_disk_with_a_long_queue_keeps_its_replicas() -> None:
     """A disk writes its cache back in half a second, which is longer than this timeout."""
     case = CASES["blocks.slow-hardware"]

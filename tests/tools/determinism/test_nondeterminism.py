@@ -89,11 +89,13 @@ def test_what_differs_between_processes_is_found_there(small: Loaded, plant: str
     _is_located(found, "Ticker.visit")
 
 
+@pytest.mark.slow
 def test_a_simpy_process_is_named_by_its_generator_and_where_it_waits(small: Loaded) -> None:
     found = _planted(small, "wall_clock_in_a_process")
     _is_located(found, "wall_clock_in_a_process.<locals>.waiting on Timeout")
 
 
+@pytest.mark.slow
 def test_an_owner_is_named(small: Loaded) -> None:
     found = _planted(small, "wall_clock_of_an_owner")
     _is_located(found, "wall_clock_of_an_owner.<locals>.again")
@@ -111,6 +113,7 @@ def test_the_words_name_number_instant_handler_and_source(small: Loaded) -> None
     assert "[tests/tools/determinism/plants.py:" in text
 
 
+@pytest.mark.slow
 def test_another_seed_may_be_given(small: Loaded, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(plants, "_LEFT", [])
     digests = {

@@ -42,6 +42,7 @@ def test_features_that_were_switched_off_are_named() -> None:
     assert row.took_effect
 
 
+@pytest.mark.slow
 def test_eight_hash_seeds_are_varied() -> None:
     assert sum(variation.name.startswith("PYTHONHASHSEED=") for variation in variations()) == 8
 

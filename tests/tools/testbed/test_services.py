@@ -51,6 +51,7 @@ class Crash(ServiceExperiment):
         return Measurement("Crash 1.0", {"short": [3.0, 6.0], "long": [30.0]})
 
 
+@pytest.mark.slow
 def test_the_samples_of_a_service_become_a_validation(tmp_path: Path):
     folder = tmp_path / "crash"
     files = campaign.predict(folder, Crash())
@@ -72,6 +73,7 @@ def test_malformed_samples_are_an_error_that_says_where(tmp_path: Path, text: st
         read_samples(tmp_path / "recording.csv", "lag")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", systems.SYSTEMS)
 def test_drawn_experiments_survive_json_and_name_known_metrics(system: str):
     experiments = [each for number in range(4) for each in systems.draw(system, 1, number).values()]

@@ -66,6 +66,7 @@ def test_a_malformed_recording_is_an_error_that_says_where(tmp_path: Path, old: 
         read_recording(path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", ["ceph", "hdfs"])
 def test_drawn_pairs_differ_in_one_choice_and_give_valid_scenarios(system: str):
     pairs = [draw_pair(system, seed, number) for seed in range(40) for number in range(6)]
@@ -128,6 +129,7 @@ def test_missing_packages_are_named_before_anything_runs(tmp_path: Path, monkeyp
     assert not (tmp_path / "results").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.rendered
 def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(tmp_path: Path, monkeypatch, capsys):
     description = tmp_path / "small.yaml"

@@ -14,6 +14,7 @@ from tests.support.services.sample_queries import QUERIES, TABLES
 from tests.support.services.stage_runner import check, tables_as_catalogue
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [line for line in QUERIES.splitlines() if line and not line.startswith("--")])
 def test_stages_give_the_reference_engines_answer(text: str) -> None:
     check(text, TABLES, broadcast_bytes=0)

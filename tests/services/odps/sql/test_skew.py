@@ -39,6 +39,7 @@ RANK = "select id, rank() over (partition by {} order by id) r from {}"
 EVEN, NULLS = 1 / INSTANCES, 0.8 + 0.2 / INSTANCES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
@@ -100,6 +101,7 @@ def test_the_busiest_instance_gets_the_share_that_it_gets_of_real_rows(text: str
     assert max(shuffled) == pytest.approx(expected, abs=0.05)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [

@@ -17,6 +17,9 @@ import sqlglot
 from feitian_sim.services.odps.sql import ColumnStatistics, Query, Tables, TableStatistics, parse, plan, run_stage
 from tests.support.services.stage_runner import check, outputs_of, run_whole, same_rows, tables_as_catalogue
 
+pytestmark = pytest.mark.slow
+
+
 #: The queries lie beside the environment: their licence does not let them into the repository.
 QUERIES = Path(sys.prefix, "share/sqlglot-tests/tests/fixtures/optimizer/tpc-h/tpc-h.sql")
 
@@ -45,7 +48,6 @@ def query(number: int) -> str:
     return [text for text in texts if text.strip()][2 * (number - 1)]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("number", range(1, 23))
 def test_tpc_h(number: int, tpc_h: dict[str, pa.Table]) -> None:
     assert check(query(number), tpc_h, broadcast_bytes=30_000 if number % 2 else 0)
@@ -58,7 +60,6 @@ def test_the_reference_agrees_with_a_plain_translation(number: int, tpc_h: dict[
     assert same_rows(run_stage(text, tpc_h), run_whole(query(number), tpc_h))
 
 
-@pytest.mark.slow
 def test_estimates_are_near_the_truth(tpc_h: dict[str, pa.Table]) -> None:
     """With statistics of the columns half of all stages give at most 1.5 times more or fewer rows than estimated."""
     figures = {name: statistics_of(table) for name, table in tpc_h.items()}
