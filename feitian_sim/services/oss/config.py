@@ -130,7 +130,8 @@ class OssConfig(StrictModel):
         default=written("2s"),
         gt=0,
         description="TTL of a server's cached bucket metadata, in time units; default 2s. Deleting a bucket "
-        "takes so long. Source: own assumption.",
+        "takes so long. While the refresh gets no answer, a GET or HEAD that finds its object uses the expired copy. "
+        "Source: own assumption.",
     )
     space: SpaceConfig = Field(default_factory=SpaceConfig, description="Reclamation of the space of deleted objects.")
     admission: Annotated[HandlerAdmissionConfig | None, OneOf(*FEW_THREADS)] = Field(

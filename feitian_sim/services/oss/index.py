@@ -8,6 +8,10 @@
 
 A server caches a bucket for a short time (``bucket_cache_ttl``). So a change of a bucket takes effect everywhere after
 this time, and is acknowledged then. A write that took longer checks the bucket again.
+
+While the refresh of a bucket gets no answer, a GET or HEAD that finds its object uses the expired copy. Only an empty
+bucket is deleted, and a new bucket has a new id, so the expired copy can hide an object but leads to no deleted one.
+Therefore a miss waits for the refresh, as do listings, copies and writes.
 """
 
 from __future__ import annotations
@@ -18,7 +22,8 @@ from functools import partial
 from types import MappingProxyType
 from typing import Any, cast
 
-from feitian_sim.kernel import MINUTE, Simulation, Steps, record
+from feitian_sim.kernel import MINUTE, Owner, Simulation, Steps, record
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
 from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, check_object_name, path_of, row_key
@@ -82,12 +87,17 @@ def bucket_of(name: str, row: Row, read_ns: int) -> Bucket:
 class Index:
     """One OSS server process's access to the index tables. ``name``: unique across servers and restarts."""
 
-    def __init__(self, sim: Simulation, tables: TableClient, name: str, remember_buckets_ns: int) -> None:
+    def __init__(self, sim: Simulation, owner: Owner, tables: TableClient, name: str, remember_buckets_ns: int) -> None:
         self._sim = sim
+        self._owner = owner
         self.tables = tables
         self._name = name
         self._remember_ns = remember_buckets_ns
         self._buckets: dict[str, Bucket] = {}
+        # By bucket whose refresh is in flight: an event that occurs when the refresh has ended or is overdue.
+        self._refreshes: dict[str, CallEvent] = {}
+        # The names of the buckets whose refresh is overdue or has failed, until a read of the bucket is answered.
+        self._unanswered: set[str] = set()
         self._stamps = 0
         self._conflicts = ConflictQueues(sim)
 
@@ -101,12 +111,13 @@ class Index:
     def bucket(self, name: str, *, fresh: bool = False, until_ns: int | None = None) -> Generator[Any, Any, Bucket]:
         """Look up a bucket; raise :class:`OssError` if it does not exist. ``fresh``: bypass the cache."""
         known = self._buckets.get(name)
-        if known is not None and not fresh and self._sim.now - known.read_ns < self._remember_ns:
+        if known is not None and not fresh and not self._is_expired(known, self._sim.now):
             return known
         check_bucket_name(name)
-        self._buckets.pop(name, None)
         read_ns = self._sim.now
         row = yield from self.tables.until(until_ns).get(BUCKETS, (name,))
+        self._buckets.pop(name, None)
+        self._unanswered.discard(name)
         if row is None:
             raise OssError(NO_SUCH_BUCKET, f"there is no bucket {name}")
         bucket = bucket_of(name, row, read_ns)
@@ -114,6 +125,34 @@ class Index:
         if read_ns >= bucket.closed_until_ns:
             self._buckets[name] = bucket
         return bucket
+
+    def _is_expired(self, bucket: Bucket, at_ns: int) -> bool:
+        return at_ns - bucket.read_ns >= self._remember_ns
+
+    def _wait_for_refresh(self, name: str, until_ns: int) -> Steps:
+        """Refresh the expired copy of a bucket in the background, and wait until that has ended or is overdue."""
+        if name not in self._refreshes:
+            self._refreshes[name] = CallEvent(self._sim)
+            wait_ns = self.tables.config.compute_refresh_wait_ns(until_ns - self._sim.now)
+            self._owner.process(self._refresh(name, wait_ns))
+        if name not in self._unanswered:
+            yield self._refreshes[name]
+
+    def _refresh(self, name: str, wait_ns: int) -> Steps:
+        timer = self._owner.timer(wait_ns, self._mark_unanswered, name)
+        try:
+            yield from self.bucket(name, fresh=True)
+        except OssError:
+            # The bucket was deleted, and its copy is gone.
+            pass
+        except OtsError:
+            self._mark_unanswered(name)
+        timer.cancel()
+        self._refreshes.pop(name).arrived(None)
+
+    def _mark_unanswered(self, name: str) -> None:
+        self._unanswered.add(name)
+        self._refreshes[name].arrived(None)
 
     def bucket_to_write(self, name: str, key: str, request: str) -> Generator[Any, Any, Bucket]:
         """Look up a bucket for a request that writes the object ``key``.
@@ -127,7 +166,7 @@ class Index:
 
     def still_exists(self, bucket: Bucket) -> Generator[Any, Any, bool]:
         """Whether the bucket still exists after a write; it may have been deleted during a slow write."""
-        while self._sim.now - bucket.read_ns >= self._remember_ns:
+        while self._is_expired(bucket, self._sim.now):
             try:
                 found = yield from self.bucket(bucket.name, fresh=True)
             except OssError:
@@ -172,6 +211,30 @@ class Index:
     def object(self, key: RowKey, until_ns: int | None = None) -> Generator[Any, Any, ObjectRow]:
         """Read an object's index row, which holds all its versions."""
         return row_of((yield from self.tables.until(until_ns).get(OBJECTS, key)))
+
+    def find_object(
+        self, bucket_name: str, name: str, version: str, until_ns: int
+    ) -> Generator[Any, Any, tuple[RowKey, ObjectRow]]:
+        """Return the key and the index row of an object, for a GET or HEAD of ``version`` (empty: the current one).
+
+        While the refresh of the bucket gets no answer, this uses the expired copy if that leads to the version.
+        Raises :class:`OssError` if the bucket does not exist.
+        """
+        arrival_ns = self._sim.now
+        bucket = self._buckets.get(bucket_name)
+        if bucket is not None and self._is_expired(bucket, arrival_ns):
+            yield from self._wait_for_refresh(bucket_name, until_ns)
+            bucket = self._buckets.get(bucket_name)
+        if bucket is not None and self._is_expired(bucket, arrival_ns) and bucket_name in self._unanswered:
+            key = key_in(bucket, name)
+            row = yield from self.object(key, until_ns)
+            found = row.version(version) if version else row.current
+            if found is not None:
+                return key, row
+        if bucket is None or self._is_expired(bucket, arrival_ns):
+            bucket = yield from self.bucket(bucket_name, until_ns=until_ns)
+        key = key_in(bucket, name)
+        return key, (yield from self.object(key, until_ns))
 
     def change(
         self,

@@ -121,7 +121,7 @@ class Objects:
             conditions=requested.conditions,
         )
         try:
-            written, found = yield from self._use(source, copied, until_ns)
+            written, found = yield from self._use_source(source, copied, until_ns)
         except OssError as error:
             # An earlier attempt may have made the copy, before the source changed.
             if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
@@ -132,6 +132,13 @@ class Objects:
             return info_of(requested.key, made)
         new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
+
+    def _use_source(self, source: m.GetObject, use: Callable[[Version], Steps], until_ns: int) -> Steps:
+        """Run ``use`` on the source of a copy. Unlike a GET, a copy never uses an expired bucket."""
+        bucket = yield from self._index.bucket(source.bucket, until_ns=until_ns)
+        key = key_in(bucket, source.key)
+        row = yield from self._index.object(key, until_ns)
+        return (yield from self._use(source, key, row, use, until_ns))
 
     def delete(self, requested: m.DeleteObject) -> Generator[Any, Any, m.Done]:
         """Delete an object, or one version of it. A missing object is not an error."""
@@ -173,8 +180,7 @@ class Objects:
 
     def head(self, requested: m.HeadObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Read the metadata of an object."""
-        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
-        found = yield from self._index.object(key_in(bucket, requested.key), until_ns)
+        _, found = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
         return info_of(requested.key, _chosen(found, requested))
 
     def get(self, requested: m.GetObject, until_ns: int) -> Generator[Any, Any, m.ObjectGot]:
@@ -184,14 +190,14 @@ class Objects:
             content = yield from self._files.read(found.pieces, *_range(requested, found.size_bytes), until_ns)
             return m.ObjectGot(info_of(requested.key, found), content)
 
-        got: m.ObjectGot = yield from self._use(requested, read, until_ns)
+        key, row = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
+        got: m.ObjectGot = yield from self._use(requested, key, row, read, until_ns)
         return got
 
-    def _use(self, requested: m.GetObject, use: Callable[[Version], Steps], until_ns: int) -> Steps:
-        """Run ``use`` on the requested version; retry if the object's data was deleted or moved meanwhile."""
-        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
-        key = key_in(bucket, requested.key)
-        found = yield from self._index.object(key, until_ns)
+    def _use(
+        self, requested: m.GetObject, key: RowKey, found: ObjectRow, use: Callable[[Version], Steps], until_ns: int
+    ) -> Steps:
+        """Run ``use`` on the requested version in the row ``found``; retry if its data was deleted or moved meanwhile."""
         while True:
             version = _chosen(found, requested)
             try:

@@ -87,7 +87,7 @@ class OssServer:
         self._admit = admitted(endpoint, config.admission, _reject, "oss_server")(self._serve)
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
-        index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
+        index = Index(sim, owner, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
         intents = IntentLog(sim, owner, index, config.space)
         space = Space(sim, index, intents, pangu, config.space, self._use)
         files = DataFiles(sim, pangu, intents, space, config, name, self._stores.table_timeout_ns)

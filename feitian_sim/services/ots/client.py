@@ -50,7 +50,7 @@ class TableClient:
         self, sim: Simulation, service: PartitionedService, instance: str, name: str, config: OtsClientConfig
     ) -> None:
         self._sim = sim
-        self._config = config
+        self.config = config
         self.instance = instance
         #: The same operations on rows as callbacks.
         self.rows = RowRequests(sim, service, instance, name, config)
@@ -180,7 +180,7 @@ class TableClient:
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
         # Wait until the cached schemas have expired, the reads of the schema have ended, and then the last requests.
-        yield self._sim.timeout(max(self._config.catalogue, self._config.deadline) + self._config.deadline)
+        yield self._sim.timeout(max(self.config.catalogue, self.config.deadline) + self.config.deadline)
         count = yield from self._delete_rows(schema)
         still = unchanged({**entry_of(schema), **DELETED})
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), gone(schema), condition=still))

@@ -86,6 +86,14 @@ class OtsClientConfig(ServiceClientConfig):
         "The rows of a deleted table are removed after this time, or the deadline if that is longer, plus the deadline.",
     )
 
+    def compute_refresh_wait_ns(self, left_ns: int) -> int:
+        """Return how long an operation waits for the refresh of cached metadata before it uses the expired copy.
+
+        ``left_ns`` is the time until the operation's deadline. At least half of that time remains for its own request.
+        """
+        half_ns = max(0, min(left_ns, self.deadline)) // 2
+        return min(self.attempt_timeout or half_ns, half_ns)
+
 
 def _default_resources() -> ResourceConfig:
     return ResourceConfig(cpu=2, memory=written("4GiB"))

@@ -287,9 +287,8 @@ class RowRequests:
     def _read_schema(self, table: str, read: _SchemaRead) -> None:
         self._reads[table] = read
         if table in self._schemas and not read.is_overdue:
-            # At least half of the first operation's time remains for its own request.
-            half_ns = max(0, next(iter(read.waiting)).until_ns - self._sim.now) // 2
-            timeout_ns = min(self._config.attempt_timeout or half_ns, half_ns)
+            left_ns = next(iter(read.waiting)).until_ns - self._sim.now
+            timeout_ns = self._config.compute_refresh_wait_ns(left_ns)
             self.service.owner.call_later(timeout_ns, self._continue_with_cached, table, read)
         self._sim.starts(self._name_lookup(table), f"the schema of {table} is being read")
         ended = partial(self._read_ended, table)

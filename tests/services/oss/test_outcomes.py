@@ -84,7 +84,7 @@ def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatc
     client = harness.objects()
     harness.do(client.create_bucket("sources"))
     harness.do(client.put("sources", "a", CONTENT))
-    use = Objects._use
+    use = Objects._use_source
     stalls_s = [10, 20]
 
     def stall(self, *args):
@@ -97,7 +97,7 @@ def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatc
         yield harness.sim.timeout(12 * SECOND)
         yield from client.delete("sources", "a")
 
-    monkeypatch.setattr(Objects, "_use", stall)
+    monkeypatch.setattr(Objects, "_use_source", stall)
     copies = [code_of(attempt(harness).copy(("sources", "a"), "films", "b")) for _ in range(2)]
     assert harness.do(*copies, delete())[:2] == ["NoSuchBucket", "NoSuchBucket"]
 

@@ -32,7 +32,8 @@ class FakePartitions:
     beside the first.
 
     ``seen``: the bounds that clients know; ``bounds`` may have more of them by now. ``silent``: nothing is answered.
-    ``is_catalogue_away``: requests to the catalogue are not answered.
+    ``is_catalogue_away``: requests to the catalogue are not answered. ``silent_prefixes``: nor are those for keys with
+    these prefixes.
     """
 
     def __init__(self, sim: Simulation, bounds: Sequence[bytes] = ()) -> None:
@@ -47,6 +48,7 @@ class FakePartitions:
         self.rejected = ""
         self.silent = False
         self.is_catalogue_away = False
+        self.silent_prefixes: list[bytes] = []
 
     def name_attempt(self, key: bytes) -> str:
         return key.hex()
@@ -73,7 +75,8 @@ class FakePartitions:
         assert write == isinstance(body, WriteRows), "only what is asked for as a write may write"
         assert size_bytes > len(key)
         self.requested.append(body)
-        if self.silent or (self.is_catalogue_away and key.startswith(CATALOGUE.prefix)):
+        is_silent = self.silent or key.startswith(tuple(self.silent_prefixes))
+        if is_silent or (self.is_catalogue_away and key.startswith(CATALOGUE.prefix)):
             self._sim.call_at(until_ns, done, None, 1)
         elif self.rejected:
             self._sim.call_later(MILLISECOND, done, Answered(False, CallError("denied", "worker", self.rejected)), 1)
