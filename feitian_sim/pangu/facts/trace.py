@@ -79,8 +79,8 @@ class RecordChosen(Fact):
 
     ``op`` is create, directory, delete, rename, add, seal, blocks (a chunk is sealed whose blocks can be overwritten),
     abandon, raise, mode, truncate, snapshot, writer, finish, reserve, stripe, home or reject. ``path``, ``other`` (the
-    new path, the mode, the writer, or the chunks of a stripe), ``chunk`` (or server) and ``number`` (length, version,
-    zone, count, or a bit mask of the pieces that a writer left out) are the record's fields.
+    kind of a new file, the new path, the mode, the writer, or the chunks of a stripe), ``chunk`` (or server) and
+    ``number`` (length, version, zone, count, or a bit mask of the pieces that a writer left out) are the record's fields.
     """
 
     member: str

@@ -29,6 +29,26 @@ class LogsAreWhole(Invariant):
         super().__init__()
         # By path and offset: when the record was acknowledged, and the record.
         self._acknowledged: dict[str, dict[int, tuple[int, str]]] = {}
+        self._records = 0
+        # The paths of logs. In other files, the records of one write share their number.
+        self._logs: set[str] = set()
+
+    @on("pangu.record_chosen")
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+        # Every master emits each record.
+        if fact.index <= self._records:
+            return
+        self._records = fact.index
+        if fact.op == "create":
+            self._set_kind(fact.path, is_log=fact.other == "log")
+        elif fact.op in ("rename", "snapshot"):
+            self._set_kind(fact.other, is_log=fact.path in self._logs)
+
+    def _set_kind(self, path: str, *, is_log: bool) -> None:
+        if is_log:
+            self._logs.add(path)
+        else:
+            self._logs.discard(path)
 
     @on("pangu.log_appended")
     def _appended(self, now_ns: int, fact: trace_facts.LogRecordAcknowledged) -> None:
@@ -43,6 +63,8 @@ class LogsAreWhole(Invariant):
 
     @on("pangu.records_read")
     def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
+        if fact.path not in self._logs:
+            return
         self.evaluated += 1
         records = fact.content.split()
         places, offset_bytes, last = {}, fact.offset_bytes, dict[str, int]()

@@ -45,7 +45,7 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
     """Convert a committed log record to a trace fact."""
     match record:
         case FileCreated():
-            reported = ("create", record.path, "", -1, -1)
+            reported = ("create", record.path, record.kind, -1, -1)
         case DirectoryMade():
             reported = ("directory", record.path, "", -1, -1)
         case Deleted():

@@ -8,6 +8,7 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.pangu.invariants.logs import LogsAreWhole, SealedLogsStay
+from feitian_sim.scenario import build, load_text
 
 A1, A2, A3, B1 = "a~1#1+0:10=00", "a~1#2+0:20", "a~1#3+0:5", "b~1#1+0:7=01"
 
@@ -28,8 +29,15 @@ def reported(invariant, *facts, start_ns=0):
     return invariant.evaluated
 
 
+def watch_new_file(kind: str) -> LogsAreWhole:
+    """Return the invariant after the file `/log` was created with this kind."""
+    invariant = LogsAreWhole()
+    invariant.subscriptions()["pangu.record_chosen"](0, _record(1, "create", kind))
+    return invariant
+
+
 def test_a_log_has_what_was_acknowledged_and_may_have_more():
-    assert reported(LogsAreWhole(), (0, A1), f"{A1} {A2}", (30, A3), f"{A1} {A2} {A3} {B1}") == 4
+    assert reported(watch_new_file("log"), (0, A1), f"{A1} {A2}", (30, A3), f"{A1} {A2} {A3} {B1}") == 4
 
 
 @pytest.mark.parametrize(
@@ -45,7 +53,7 @@ def test_a_log_has_what_was_acknowledged_and_may_have_more():
 )
 def test_what_is_missing_twice_or_out_of_order_is_seen(facts, text):
     with pytest.raises(InvariantViolated, match=text):
-        reported(LogsAreWhole(), *facts)
+        reported(watch_new_file("log"), *facts)
 
 
 def _record(index, op, other=""):
@@ -65,3 +73,25 @@ def test_a_sealed_log_reads_the_same_and_gets_nothing():
     chosen(500, _record(1, "add"))
     with pytest.raises(InvariantViolated, match="record 3"):
         chosen(500, _record(3, "writer", "b~1"))
+
+
+def test_the_records_of_a_file_that_is_no_log_may_share_a_number():
+    assert reported(watch_new_file(""), f"{A1} {A1}") == 0
+
+
+@pytest.mark.slow
+def test_a_snapshot_beside_logs_violates_no_invariant():
+    text = """
+    name: log-beside-snapshots
+    seed: 18
+    duration: 90s
+    cluster: {racks: 4, machines_per_rack: 3, machine: {disks: 1, disk: ssd-1tb}}
+    pangu: {}
+    fuxi: {}
+    ecs: {}
+    load:
+      - {kind: ecs-instances, program: history, clients: 2, lifetime: 50s, changes: {snapshot: 1}, change_every: 6s}
+      - {kind: log-history, clients: 2, think: 5s, stop: 10s}
+    check: {profile: none}
+    """
+    assert build(load_text(text)).run().violation is None
