@@ -532,6 +532,7 @@ class ChunkRequests:
             if server not in took:
                 self._context.locations.remove(chunk, server)
                 self._context.orphans.add(server, (chunk,), now_ns)
+        self._context.avoid_in_repair(chunk, [server for server in grant.servers if server not in grant.taken])
         self._end_lease(chunk, now_ns)
         is_direct, config = chunk in self._context.state.chunks.direct, self._context.config
         if length_bytes and len(grant.taken) < min(2, config.replicas if is_direct else config.min_replicas):
@@ -667,13 +668,17 @@ class ChunkRequests:
             servers = (servers[primary], *servers[:primary], *servers[primary + 1 :])
         return Placement(servers, avoided, group)
 
+    def list_suspects(self, now_ns: int) -> tuple[int, ...]:
+        """Return the servers that did not answer the master's last call, within ``pangu.client.avoid``."""
+        return self._suspects.avoided(now_ns)
+
     def list_silent(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that writes avoid before they are declared dead.
 
         Where writes are wide or may be degraded, that includes the servers that have missed heartbeats
         (``pangu.heartbeat.avoids_stale``). Otherwise each client would wait for them again and again.
         """
-        config, suspects = self._context.config, self._suspects.avoided(now_ns)
+        config, suspects = self._context.config, self.list_suspects(now_ns)
         if not config.writes_avoid_stale:
             return suspects
         return (*suspects, *self._context.detector.list_stale(now_ns - STALE_BEATS * config.heartbeat.every))

@@ -226,6 +226,15 @@ class MasterContext:
         self.view.alive[server] = is_alive
         self.repair.note_servers()
 
+    def avoid_in_repair(self, chunk: int, servers: Collection[int]) -> None:
+        """Let the repair of a chunk avoid the servers that have just failed a write of the chunk.
+
+        These servers may count as alive for long. A copy to one of them would fail, and delay the repair. A backfill has
+        no choice of its target.
+        """
+        if servers and not self.policy_of(chunk).backfills:
+            self.repair.failures.avoid(chunk, servers)
+
     def policy_of(self, chunk: int) -> PlacementPolicy:
         """Return the placement policy for the chunk (:meth:`.ChunkView.get_policy`)."""
         return self.repair.chunks.get_policy(chunk)

@@ -584,6 +584,7 @@ class Master:
     def _fill_slots(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         while self.context.repair.has_queued:
+            self.context.repair.failures.suspects = self._chunks.list_suspects(now_ns)
             clone = self.context.repair.next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
             if clone is None:
                 break

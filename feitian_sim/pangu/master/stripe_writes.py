@@ -212,6 +212,9 @@ class StripeWrites:
                 context.locations.add(chunk, server)
             else:
                 context.orphans.add(server, (chunk,), now_ns)
+        for chunk, server in zip(stripe.chunks, stripe.servers, strict=True):
+            if server == NONE:
+                context.avoid_in_repair(chunk, stripe.failed)
         if stripe.group is not None:
             context.repair.note_written(stripe.chunks[0], stripe.group)
         return effects + [effect for chunk in stripe.chunks for effect in self._replicas.sealed(chunk, now_ns)]

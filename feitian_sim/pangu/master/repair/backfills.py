@@ -334,7 +334,7 @@ class BackfillScheduler(RepairScheduler):
         if (row := self._get_row(chunk)) is None:
             return False
         if chunk in self.failures:
-            if self._view.alive[list(self.failures.get_avoided(chunk))].all():
+            if self._view.alive[list(self.failures.get_failed(chunk))].all():
                 return False
             # The server that failed its copy has left the map.
             self.failures.forget(chunk)

@@ -1,4 +1,4 @@
-"""The servers of failed clones.
+"""The servers that repairs avoid: those of failed clones, and those that have just failed to answer the master.
 
 Either the source or the target may be at fault, and a flapping server would be chosen each time as the emptiest. So the
 next clone of the chunk tries other servers.
@@ -18,6 +18,8 @@ class FailureHistory:
     """Remembers the servers to avoid for each chunk that is still under-replicated."""
 
     def __init__(self) -> None:
+        #: The servers that all repairs avoid, because they did not answer lately. They may count as alive for long.
+        self.suspects: tuple[int, ...] = ()
         self._avoided: dict[int, dict[int, None]] = {}
         # The target of each clone that failed through no known fault of a source.
         self._failed_targets: dict[int, list[int]] = {}
@@ -36,7 +38,11 @@ class FailureHistory:
         self._avoided.setdefault(chunk, {}).update(dict.fromkeys(servers))
 
     def get_avoided(self, chunk: int) -> Collection[int]:
-        """Return the servers that the chunk's clones avoid."""
+        """Return the servers that the chunk's clones avoid: its own failed servers, and the suspects."""
+        return (*self.get_failed(chunk), *self.suspects)
+
+    def get_failed(self, chunk: int) -> Collection[int]:
+        """Return the servers that have failed a clone or a write of this chunk."""
         return self._avoided.get(chunk, ())
 
     def list_abandoned_targets(self, chunk: int) -> list[int]:

@@ -9,6 +9,7 @@ repairs and moves of its stripe that are in progress. If no legal server is left
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 
 import numpy as np
@@ -76,10 +77,23 @@ class TargetChooser:
                 return None
         self._declined.pop(chunk, None)
         allowed = usable & ~self.find_worse(chunk, holders)
+        suspects = list(self._failures.suspects)
+        if allowed[suspects].any():
+            trusted = allowed.copy()
+            trusted[suspects] = False
+            if trusted.any():
+                with suppress(PlacementImpossible):
+                    return self._choose_allowed(chunk, holders, sources, trusted, free)
+        return self._choose_allowed(chunk, holders, sources, allowed, free)
+
+    def _choose_allowed(
+        self, chunk: int, holders: tuple[int, ...], sources: Sequence[int], allowed: Mask, free: Mask
+    ) -> int | None:
+        """Choose among the ``allowed`` servers, and prefer those that have not failed this chunk."""
         policy = self._chunks.get_policy(chunk)
         if chunk in self._failures:
             untried = allowed.copy()
-            untried[list(self._failures.get_avoided(chunk))] = False
+            untried[list(self._failures.get_failed(chunk))] = False
             # One failure may be the fault of the source, and does not cost a server its place in a copyset.
             reliable = allowed.copy()
             reliable[self._failures.list_abandoned_targets(chunk)] = False
