@@ -262,6 +262,11 @@ class Ack:
 
 
 @record
+class Probe:
+    """Application master to worker runtime, or Tubo to application master: answer with :class:`Ack` if you run."""
+
+
+@record
 class Allowance:
     """A change in how many processes of one resource unit an application may run on a machine."""
 

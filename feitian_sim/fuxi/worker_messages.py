@@ -82,6 +82,12 @@ class WorkersReady:
         return per_item(128, len(self.workers), 8)
 
 
+#: The reason for the end of a process that was given up after ``fuxi.probe_timeout``.
+UNRESPONSIVE = "unresponsive"
+#: Ends of a worker that count against its machine. Preemption, memory limits and missing packages do not.
+MACHINE_FAILURES = ("crashed", "launch-failed", UNRESPONSIVE)
+
+
 @record
 class WorkersGone:
     """Tubo to application master: workers have exited unexpectedly or never started, with the reason.

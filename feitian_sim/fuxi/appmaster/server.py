@@ -4,21 +4,26 @@ A subclass creates the pure state machine (``core``), executes its decisions and
 registers with the FuxiMaster and forwards events to the state machine. After a restart, it recovers the workers by
 querying each machine on which the application holds resources. Recovery ends when all have answered or are lost, or on a
 timeout.
+
+It also probes the machines that run its workers (:mod:`..prober`), and clears a blacklist that blocks the application.
 """
 
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
+from feitian_sim.fuxi.appmaster.blacklist_backoff import BlacklistBackoff
 from feitian_sim.fuxi.appmaster.effects import WorkerEffects
 from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
+from feitian_sim.fuxi.ports import WORKER_ROLE, workers_at
+from feitian_sim.fuxi.prober import Prober, ProbeTarget
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Timer
@@ -48,6 +53,17 @@ class AppMasterServer(ABC):
         self._requested: dict[str, None] = {}
         self._check: Timer | None = None
         self._check_ns = -1
+        self._prober = Prober(
+            datacenter=host.datacenter,
+            owner=host.owner,
+            endpoint=host.endpoint,
+            config=host.config,
+            list_targets=self._list_runtimes,
+            give_up=self._give_up_workers,
+        )
+        self._blacklist_backoff = BlacklistBackoff(
+            sim=host.sim, owner=host.owner, config=host.config, clear=partial(self.update_core, "clear_blacklist")
+        )
         self.calls = calls
         host.endpoint.serve(WorkersReady, self._workers_ready, NOTIFY_APPLICATION)
         host.endpoint.serve(WorkersGone, self._workers_gone, NOTIFY_APPLICATION)
@@ -113,6 +129,7 @@ class AppMasterServer(ABC):
     def _recovered(self, machine: str, reply: WorkerList) -> None:
         self._requested.pop(machine, None)
         self._adopt(machine, reply)
+        self._prober.schedule()
         self._finish_if_all_answered()
 
     def _finish_if_all_answered(self) -> None:
@@ -193,6 +210,21 @@ class AppMasterServer(ABC):
             self.link.given_back(message.unit, message.machine, message.unused)
         self.update_core("workers_gone", self._place(message.machine), message.workers, message.reason)
 
+    # Probes
+
+    def _list_runtimes(self) -> Iterator[ProbeTarget]:
+        """Yield the worker runtime of each machine on which the application has workers."""
+        workers = self.core.pool.workers.values() if self.core is not None and not self.core.is_over else ()
+        for place in dict.fromkeys(worker.machine for worker in workers):
+            machine = self._host.datacenter.machine(self._machine(place))
+            runtime = next(daemon for daemon in machine.daemons if daemon.role == WORKER_ROLE)
+            is_faulty = not runtime.alive or runtime.paused or bool(runtime.running.fails)
+            yield ProbeTarget(machine, workers_at(machine.name), is_faulty)
+
+    def _give_up_workers(self, runtime: ProbeTarget) -> None:
+        self._blacklist_backoff.record_timeout()
+        self.update_core("give_up_workers", self._place(runtime.machine.name))
+
     # The core
 
     def update_core(self, method: str, *args: Any) -> None:
@@ -203,6 +235,8 @@ class AppMasterServer(ABC):
         if self.core is not None and not self.core.is_over:
             getattr(self.core, method)(*args, self._clock.monotonic_ns)
             self._act()
+            self._prober.schedule()
+            self._blacklist_backoff.update(is_blocked=self.core.is_blocked_by_blacklist)
 
     def _return_units(self, effects: WorkerEffects[Any]) -> None:
         """Stop the workers listed in ``effects``, and release their resource units."""

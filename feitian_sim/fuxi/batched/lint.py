@@ -28,7 +28,7 @@ DATA_FAULTS = (
 #: The keys of ``fuxi`` that are about messages, processes or the FuxiMaster's failover.
 IGNORED_KEYS = (
     "session rebuild message admission grace call retry watch watch_margin drain spread unpack services disable "
-    "heartbeat.elide tubo.watch_every tubo.memory_slack tubo.allocation_timeout tubo.launch_timeout "
+    "probe_timeout heartbeat.elide tubo.watch_every tubo.memory_slack tubo.allocation_timeout tubo.launch_timeout "
     "jobs.decision_cost jobs.batch jobs.adopt_timeout jobs.shuffle.bundle_above jobs.shuffle.window"
 )
 #: The keys that it reads only beside Pangu.

@@ -236,8 +236,8 @@ class FuxiBeatConfig(StrictModel):
     )
     elide: bool = Field(
         default=True,
-        description="Whether heartbeats that certainly arrive take no events (equal detection times); default true. "
-        "Source: design rule 5.",
+        description="Whether heartbeats and probes that certainly arrive take no events (equal detection times); default "
+        "true. Source: design rule 5.",
     )
 
 
@@ -306,6 +306,13 @@ class FuxiConfig(StrictModel):
     )
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
+    )
+    probe_timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
+        default=written("10m"),
+        gt=0,
+        description="A worker or an application master that leaves all probes unanswered for this long is stopped and "
+        "replaced, in time units; default 10m. Probes are a tenth of this apart. It does not limit how long a task "
+        "runs. Source: Hadoop, mapreduce.task.timeout and yarn.am.liveness-monitor.expiry-interval-ms.",
     )
     watch: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("5m"),

@@ -49,7 +49,8 @@ class BlacklistConfig(StrictModel):
         default=3,
         ge=1,
         description="A task avoids a machine on which this many of its instances or workers failed (count); default 3. "
-        "Source: Fuxi, VLDB 2014, sec. 4.3.2, says a certain number; mapreduce.job.maxtaskfailures.per.tracker is 3.",
+        "Preemption and memory limits do not count. Source: Fuxi, VLDB 2014, sec. 4.3.2, says a certain number; "
+        "mapreduce.job.maxtaskfailures.per.tracker is 3.",
     )
     job_after: int = Field(
         default=1,
@@ -59,8 +60,8 @@ class BlacklistConfig(StrictModel):
     )
     max_share: Ratio = Field(
         default=0.1,
-        description="Share of the machines that a job avoids at most; default 10%. Source: Fuxi, VLDB 2014, sec. 4.3.2, "
-        "bounds the list.",
+        description="Share of the machines that a job avoids at most; default 10%. A task also avoids further machines "
+        "on which its workers crash, hang or do not start. Source: Fuxi, VLDB 2014, sec. 4.3.2, bounds the list.",
     )
     enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,

@@ -81,7 +81,8 @@ class ServiceConfig(StrictModel):
         default=4,
         ge=1,
         description="Workers of a role that find no package and so fail the service, unless one of the role has come up "
-        "before (count); default 4. Source: as fuxi.jobs.attempts.",
+        "before (count); default 4. A service also avoids a machine on which this many of its workers have crashed or "
+        "failed to start. Source: as fuxi.jobs.attempts.",
     )
     check_every: Annotated[Duration, Interval(), Acts.DELAY, _WITH_SERVICES] = Field(
         default=written("5s"),

@@ -222,6 +222,10 @@ class BadMachinesAreAvoided(Invariant):
     def _bad(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
         self._avoids.setdefault((fact.app, fact.incarnation), {})[fact.machine] = None
 
+    @on("fuxi.machine_cleared")
+    def _cleared(self, now_ns: int, fact: job_facts.MachineCleared) -> None:
+        self._avoids.get((fact.app, fact.incarnation), {}).pop(fact.machine, None)
+
     @on("fuxi.instance_dispatched")
     def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         avoided = self._avoids.get((fact.app, fact.incarnation))

@@ -1,9 +1,12 @@
 """The job's blacklist of machines, in three levels (F9; Fuxi, VLDB 2014, sec. 4.3.2).
 
-An instance avoids a machine on which it failed. A task avoids a machine on which enough of its instances have failed, or
-on which its workers did not start. The job avoids a machine that enough of its tasks avoid, and reports it to the
-FuxiMaster, which disables a machine that different jobs report. The list is bounded, so that a job with a broken program
-does not blacklist the whole cell.
+An instance avoids a machine on which it failed. A task avoids a machine on which enough of its instances or workers have
+failed. The job avoids a machine that enough of its tasks avoid, and reports it to the FuxiMaster, which disables a
+machine that different jobs report. The list is bounded, so that a job with a broken program does not blacklist the whole
+cell.
+
+A machine on which workers crash, hang or do not start is a *suspect*. The bound does not keep a task from avoiding a
+suspect, since it would start workers there for ever. Instead, suspects are cleared when they block the job.
 """
 
 from __future__ import annotations
@@ -25,26 +28,49 @@ class Blacklist:
         self._by_task: dict[int, dict[int, None]] = {}
         #: Machines that the whole job avoids.
         self.job: dict[int, None] = {}
+        #: Machines on which a worker has failed since the last call of :meth:`clear_suspects`.
+        self.suspects: dict[int, None] = {}
 
     def instance_failed(self, task: int, instance: int, machine: int) -> bool:
         """Record that an instance failed on a machine. Returns whether its task newly blacklists the machine."""
         if not self._config.enabled:
             return False
         self._by_instance.setdefault((task, instance), {})[machine] = None
-        return self._count(task, machine, instance)
+        failures = self._count(task, machine, instance)
+        has_room = len(self._by_task.get(task, ())) < self._maximum
+        return failures >= self._config.task_after and has_room and self._add(task, machine)
 
-    def worker_failed(self, task: int, worker: int, machine: int) -> bool:
-        """Record that a worker did not start on a machine. Returns whether its task newly blacklists the machine."""
-        return self._config.enabled and self._count(task, machine, ~worker)
+    def worker_failed(self, task: int, worker: int, instance: int | None, machine: int, *, has_hung: bool) -> bool:
+        """Record that a worker failed on a machine. Returns whether its task newly blacklists the machine.
 
-    def _count(self, task: int, machine: int, what: int) -> bool:
+        The worker and the ``instance`` that it ran count as one failure. One hung worker is enough, because each takes
+        a whole timeout to detect.
+        """
+        if not self._config.enabled:
+            return False
+        self.suspects[machine] = None
+        failures = self._count(task, machine, ~worker if instance is None else instance)
+        return (has_hung or failures >= self._config.task_after) and self._add(task, machine)
+
+    def _count(self, task: int, machine: int, what: int) -> int:
         failed = self._failed.setdefault((task, machine), {})
         failed[what] = None
+        return len(failed)
+
+    def _add(self, task: int, machine: int) -> bool:
         avoided = self._by_task.setdefault(task, {})
-        if machine in avoided or len(failed) < self._config.task_after or len(avoided) >= self._maximum:
-            return False
+        is_new = machine not in avoided
         avoided[machine] = None
-        return True
+        return is_new
+
+    def clear_suspects(self) -> list[int]:
+        """Take the suspects off all levels, and return them. Their failures still count if a worker fails again."""
+        suspects = list(self.suspects)
+        self.suspects.clear()
+        for avoided in (self.job, *self._by_task.values(), *self._by_instance.values()):
+            for machine in suspects:
+                avoided.pop(machine, None)
+        return suspects
 
     def job_must_know(self, machine: int) -> bool:
         """Blacklist ``machine`` for the whole job if enough tasks avoid it. Return whether it was newly added."""

@@ -69,6 +69,8 @@ class Effects(WorkerEffects[int]):
     #: Results that workers need not keep any more, by machine.
     forget: dict[int, list[Piece]] = field(default_factory=dict)
     bad: list[tuple[int, str]] = field(default_factory=list)
+    #: Machines that were taken off the blacklist.
+    cleared: tuple[int, ...] = ()
     #: Machines whose workers are to report their progress.
     polls: tuple[int, ...] = ()
     #: Events, for facts.

@@ -364,6 +364,15 @@ class MachineAvoided(Fact):
     machine: str
 
 
+@fact("fuxi.machine_cleared", canonical=False, detail=True)
+class MachineCleared(Fact):
+    """A JobMaster that gets no workers tries a machine again on which its workers have failed."""
+
+    app: str
+    incarnation: int
+    machine: str
+
+
 @fact("fuxi.job_bad_machine")
 class BadMachineFound(Fact):
     """A job has blacklisted a machine and reported it to the FuxiMaster."""

@@ -24,6 +24,7 @@ from feitian_sim.fuxi.job.facts import (
     JobOpen,
     JobStarted,
     MachineAvoided,
+    MachineCleared,
     OutputLost,
     TaskCapped,
     TaskEnded,
@@ -234,6 +235,8 @@ class JobRecorder:
         if effects.lost and wants(OutputLost):
             for number, instance, attempt in effects.lost:
                 self._sim.emit(OutputLost(self._app, self._core.tasks[number].plan.name, instance, attempt, incarnation))
+        for machine in effects.cleared:
+            self._sim.trace(MachineCleared, self._app, incarnation, self._machines[machine].name)
         if effects.dispatches and wants(InstanceDispatched):
             for order in effects.dispatches:
                 name = self._machines[order.machine].name

@@ -23,11 +23,17 @@ from feitian_sim.fuxi.job.snapshot import Snapshot
 from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
 from feitian_sim.fuxi.job.worker_pool import WorkerPool
 from feitian_sim.fuxi.progress import JobProgress
-from feitian_sim.fuxi.worker_messages import Result, WorkerState
+from feitian_sim.fuxi.worker_messages import MACHINE_FAILURES, UNRESPONSIVE, Result, WorkerState
 from feitian_sim.kernel import SECOND
 
 #: The reason of a failure that is not its machine's fault: the input is lost.
 INPUT_LOST = "input-lost"
+#: The reason with which a machine is reported to the FuxiMaster, by the end of the worker that blacklisted it.
+_BLACKLIST_REASONS = {
+    "crashed": "workers crash",
+    "launch-failed": "workers do not come up",
+    UNRESPONSIVE: "workers do not answer",
+}
 
 
 class JobMaster:
@@ -85,6 +91,11 @@ class JobMaster:
     def is_held(self) -> bool:
         """Whether scheduling is paused while the previous JobMaster's workers are being recovered."""
         return self.pool.is_held
+
+    @property
+    def is_blocked_by_blacklist(self) -> bool:
+        """Whether a task waits for its first worker, while the job may avoid machines on which workers have failed."""
+        return bool(self._blacklist.suspects) and any(task.requested and not task.workers for task in self.tasks)
 
     def progress(self) -> JobProgress:
         """The job's remaining work, for the fairness policy."""
@@ -279,8 +290,17 @@ class JobMaster:
                 self.pool.released(worker)
             elif not self.tasks[worker.task].plan.is_gang:
                 self.pool.record_enforced(worker)
-            self._worker_failed(self.tasks[worker.task], name, machine, reason)
+            self._worker_failed(worker, reason)
             self._remove(worker, reason, now_ns, failed=reason in ("crashed", "memory"))
+        self.pool.settle(now_ns)
+
+    def give_up_workers(self, machine: int, now_ns: int) -> None:
+        """Stop the workers of a machine that leaves probes unanswered, and fail their attempts."""
+        for worker in self.pool.on(machine):
+            self.effects.stops.setdefault((machine, worker.task), []).append(worker.number)
+            self.pool.released(worker)
+            self._worker_failed(worker, UNRESPONSIVE)
+            self._remove(worker, UNRESPONSIVE, now_ns, failed=True)
         self.pool.settle(now_ns)
 
     def handed_back(self, unstarted: Iterable[tuple[int, Piece]], now_ns: int) -> None:
@@ -425,29 +445,45 @@ class JobMaster:
             self._instance_failed(task, instance, machine, result.reason)
 
     # Failures (F9). An instance that failed runs again on another machine, until it has failed often enough to fail its
-    # job. Workers that do not start count against their machine. Workers that find no package count against the job
-    # alone.
+    # job. Workers that crash, hang or do not start count against their machine. Workers that find no package or
+    # exceed their memory count against the job alone.
 
     def _instance_failed(self, task: TaskMaster, instance: int, machine: int, reason: str) -> None:
         """Record a failed attempt; blacklist the machine or fail the job if the failure limits are reached."""
         self.failed_attempts += 1
         task.table.failures[instance] += 1
-        if self._blacklist.instance_failed(task.number, instance, machine):
+        if reason != "memory" and self._blacklist.instance_failed(task.number, instance, machine):
             self._avoid(task.number, machine, "instances fail")
         times = task.table.failures[instance]
         if times >= self._config.attempts and task.table.state[instance] < ENDED:
             self.pool.end(False, f"instance {instance} of task {task.plan.name} failed {times} times: {reason}")
 
-    def _worker_failed(self, task: TaskMaster, worker: int, machine: int, reason: str) -> None:
-        """Record a worker that failed to start; blacklist the machine or fail the job if a limit is reached."""
+    def _worker_failed(self, worker: Worker, reason: str) -> None:
+        """Record the unexpected end of a worker; blacklist the machine or fail the job if a limit is reached."""
+        task = self.tasks[worker.task]
         if reason == "no-package":
             task.without_package += 1
             times = task.without_package
             if times >= self._config.attempts:
                 needs = f"task {task.plan.name} needs package {task.plan.package}"
                 self.pool.end(False, f"{needs}, which {times} workers did not find in Pangu")
-        elif reason == "launch-failed" and self._blacklist.worker_failed(task.number, worker, machine):
-            self._avoid(task.number, machine, "workers do not come up")
+        elif reason in MACHINE_FAILURES:
+            is_blacklisted = self._blacklist.worker_failed(
+                task=task.number,
+                worker=worker.number,
+                instance=None if worker.instance == NONE else worker.instance,
+                machine=worker.machine,
+                has_hung=reason == UNRESPONSIVE,
+            )
+            if is_blacklisted:
+                self._avoid(task.number, worker.machine, _BLACKLIST_REASONS[reason])
+
+    def clear_blacklist(self, now_ns: int) -> None:
+        """Request workers also on the machines on which workers have failed, since these may have recovered."""
+        self.effects.cleared += tuple(self._blacklist.clear_suspects())
+        for task in self.tasks:
+            self.pool.touched[task.number] = None
+        self.pool.settle(now_ns)
 
     def _avoid(self, number: int, machine: int, reason: str) -> None:
         self.pool.touched[number] = None

@@ -35,6 +35,7 @@ from feitian_sim.fuxi.messages import (
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied
 from feitian_sim.fuxi.trace_facts import MasterRequested
+from feitian_sim.fuxi.worker_messages import UNRESPONSIVE
 from feitian_sim.kuafu.address import TcpAddress
 
 #: Attempts of epoch e start above (e - 1) times this, so that no FuxiMaster needs its predecessor's counter.
@@ -284,10 +285,11 @@ class Applications:
         context.emit(AppMasterEnded(name, place, attempt, reason))
         app.ended_attempt = attempt
         app.failures += 1
-        if reason == "launch-failed":
+        if reason in ("launch-failed", UNRESPONSIVE):
             app.avoid[place] = None
             # Drop the oldest entry, or a brief fault on all machines would block the application forever.
-            if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
+            machines = len(context.machines)
+            if len(app.avoid) > max(1, machines // _AVOIDED_PART) or len(app.avoid) == machines:
                 del app.avoid[next(iter(app.avoid))]
         if app.record.kind == "job" and app.failures >= context.config.application_master.attempts:
             self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)

@@ -70,7 +70,7 @@ class AppState:
     requested: bool = False
     #: Whether the Tubo has acknowledged the command to start its master.
     ordered: bool = False
-    #: How many of its masters have ended, and the machines on which one could not be started.
+    #: How many of its masters have ended, and the machines on which one could not be started or did not answer.
     failures: int = 0
     avoid: dict[str, None] = field(default_factory=dict)
     #: The resources and the priority of its master; those of its workers by unit.

@@ -22,7 +22,7 @@ from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
 from feitian_sim.fuxi.service.pins import Pins
 from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand, Moved, WasMerged, WasSplit, Worker, WorkerPool
-from feitian_sim.fuxi.worker_messages import WorkerState
+from feitian_sim.fuxi.worker_messages import UNRESPONSIVE, WorkerState
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.plugin_errors import invalid_result
 from feitian_sim.kernel.portable_math import plain_sum
@@ -75,6 +75,11 @@ class ServiceMaster:
     def is_over(self) -> bool:
         """Whether the service has ended."""
         return self.pool.is_over
+
+    @property
+    def is_blocked_by_blacklist(self) -> bool:
+        """Whether the service waits for a worker while it avoids machines."""
+        return bool(self.pool.blacklist) and self.pool.is_waiting
 
     def take_effects(self) -> Effects:
         """Return the accumulated decisions and reset them."""
@@ -194,9 +199,27 @@ class ServiceMaster:
                 elif not worker.revoked:
                     self.pool.record_enforced(worker)
                 self.failures.of_worker(worker.role, reason)
+                self.failures.count_against_machine(machine, reason)
                 self._depart(worker, 0)
             elif number in self.departed:
                 self.departed[number] = 0
+        self._settle(now_ns)
+
+    def give_up_workers(self, machine: str, now_ns: int) -> None:
+        """Replace the workers of a machine that leaves probes unanswered. Their leases must still expire.
+
+        A pinned worker stays, because its replacement could run nowhere else.
+        """
+        for worker in list(self.pool.workers.values()):
+            if worker.machine == machine and machine not in self.pool.pins.get(worker.role, {}):
+                self.failures.count_against_machine(machine, UNRESPONSIVE)
+                self.pool.stop(worker)
+                self.departed[worker.number] = worker.until_ns
+        self._settle(now_ns)
+
+    def clear_blacklist(self, now_ns: int) -> None:
+        """Request workers also on the machines on which workers have failed, since these may have recovered."""
+        self.pool.set_blacklist(())
         self._settle(now_ns)
 
     def _depart(self, worker: Worker, until_ns: int) -> None:

@@ -204,6 +204,8 @@ class ServiceServer(AppMasterServer):
             wanted = self._roles[role]
             racks = self._emptiest_racks(role, delta) if wanted.spread else ()
             avoid = self._list_avoided(core.pool.accepted[role]) if role in self._pins else None
+            if core.pool.blacklist is not None:
+                avoid = tuple(dict.fromkeys((*(avoid or ()), *core.pool.blacklist)))
             self.link.want(
                 role + 1, delta, vector=self._vectors[role], priority=wanted.priority, preferences=racks, avoid=avoid
             )

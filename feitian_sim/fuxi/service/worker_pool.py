@@ -113,6 +113,8 @@ class WorkerPool:
         self.accepted: list[tuple[str, ...]] = [()] * len(self._instances)
         # By machine and role: the workers that the Tubo has killed for revocations that have not arrived here yet.
         self._enforced: Counter[tuple[str, int]] = Counter()
+        #: Machines that no role accepts, because workers keep failing there; None until there has been one.
+        self.blacklist: tuple[str, ...] | None = None
         self.effects = Effects()
         #: Whether the service has ended.
         self.is_over = False
@@ -122,6 +124,16 @@ class WorkerPool:
         if not self.is_over:
             self.is_over = True
             self.effects.ended = reason
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether any request for a worker has not been granted yet."""
+        return any(self._requested)
+
+    def set_blacklist(self, machines: tuple[str, ...]) -> None:
+        """Replace the blacklist, and update the request of each role."""
+        self.blacklist = machines
+        self.effects.wants += [(role, 0) for role in range(len(self._instances))]
 
     def started_here(self, number: int) -> bool:
         """Whether the worker with this number was started by the current incarnation of the master."""

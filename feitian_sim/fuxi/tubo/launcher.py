@@ -12,7 +12,10 @@ from functools import partial
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import ProcessEnded, ProcessStarted
+from feitian_sim.fuxi.messages import Probe
+from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, FIRST_APPLICATION_PORT
+from feitian_sim.fuxi.prober import answer_probe
 from feitian_sim.fuxi.process_table import GONE, STARTING, LocalMaster, Process, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import PackageUsed
 from feitian_sim.fuxi.tubo.environment import TuboContext
@@ -148,6 +151,7 @@ class MasterLauncher:
         self._ports += 1
         credential = parts.identities.module(APPLICATION_ROLE, machine.name)
         endpoint = parts.kuafu.endpoint(owner, machine, FIRST_APPLICATION_PORT + self._ports, credential)
+        endpoint.serve(Probe, answer_probe, NOTIFY_APPLICATION)
         process.address = endpoint.address
         pangu = parts.pangu
         host = ApplicationHost(

@@ -25,12 +25,14 @@ from feitian_sim.fuxi.tubo.deadlines import Deadlines
 from feitian_sim.fuxi.tubo.effects import Effect, Kill, NotifyApp, Start
 from feitian_sim.fuxi.tubo.health import LaunchHistory
 from feitian_sim.fuxi.tubo.status_reports import StatusReports
+from feitian_sim.fuxi.worker_messages import UNRESPONSIVE
 
 #: Worker exits that their application did not request -> the reason with which their resources are reported free.
 _FREED = {
     "crashed": "exited",
     "memory": "killed",
     "revoked": "killed",
+    UNRESPONSIVE: "killed",
     "launch-failed": "not-started",
     "no-package": "not-started",
 }
@@ -96,6 +98,11 @@ class Processes:
     def died(self, process: Process) -> list[Effect]:
         """Release the resources of a process that has crashed."""
         self._release(process, "crashed")
+        return self._take()
+
+    def give_up(self, master: LocalMaster) -> list[Effect]:
+        """Kill an application master that leaves probes unanswered. Its exit is reported once it is gone."""
+        self._end_process(master, UNRESPONSIVE)
         return self._take()
 
     def gone(self, process: Process) -> list[Effect]:

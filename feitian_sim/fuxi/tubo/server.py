@@ -17,6 +17,7 @@ from feitian_sim.fuxi.packages.pangu_source import PanguSource
 from feitian_sim.fuxi.packages.settings import cache_settings
 from feitian_sim.fuxi.permissions import NOTIFY_TUBO
 from feitian_sim.fuxi.ports import TUBO_PORT, TUBO_ROLE
+from feitian_sim.fuxi.prober import Prober, ProbeTarget
 from feitian_sim.fuxi.process_table import (
     ENDING,
     STARTING,
@@ -142,6 +143,8 @@ class TuboServer:
             elif isinstance(process, WorkerProcess):
                 self.core.due.watch(process, now_ns)
                 self._emit_overuse(process)
+            elif isinstance(process, LocalMaster):
+                self._probe_master(process)
         unreaped, self.table.unreaped = self.table.unreaped, []
         for process in unreaped:
             self._sim.trace(ExitUnreported, self.machine.name, process.app.name, "tubo")
@@ -255,6 +258,7 @@ class TuboServer:
             return
         if isinstance(process, LocalMaster):
             self._master_launcher.start(process)
+            self._probe_master(process)
         self._run(self.core.up(process, self._sim.now))
         if isinstance(process, WorkerProcess):
             if self._sim.facts.wants(WorkerReady):
@@ -262,6 +266,22 @@ class TuboServer:
             self._emit_overuse(process)
             self._runtime.ready(process)
         self._check_health()
+
+    def _probe_master(self, master: LocalMaster) -> None:
+        """Probe an application master until it or this Tubo ends."""
+        master_owner = master.owner
+        assert master_owner is not None, master
+        owner = self.process.owner.part(f"prober of {master_owner.name}")
+        master_owner.on_death(owner.kill)
+        prober = Prober(
+            datacenter=self._parts.datacenter,
+            owner=owner,
+            endpoint=self.process.endpoint,
+            config=self._config,
+            list_targets=lambda: [ProbeTarget(self.machine, master.address, is_faulty=master_owner.paused)],
+            give_up=lambda _: self._run(self.core.give_up(master)),
+        )
+        prober.schedule()
 
     def _emit_ready(self, process: WorkerProcess) -> None:
         self._sim.emit(

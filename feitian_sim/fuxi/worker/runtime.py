@@ -15,9 +15,10 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.messages import Ack
+from feitian_sim.fuxi.messages import Ack, Probe
 from feitian_sim.fuxi.permissions import NOTIFY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
+from feitian_sim.fuxi.prober import answer_probe
 from feitian_sim.fuxi.process_table import RUNNING, LocalApp, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import WorkDone, WorkStarted
 from feitian_sim.fuxi.worker.computing import Computing, WorkerCores
@@ -84,6 +85,7 @@ class WorkerRuntime:
         handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, ListWorkers: self._request}
         for message, handler in handlers.items():
             self.endpoint.serve(message, handler, NOTIFY_WORKERS)
+        self.endpoint.serve(Probe, answer_probe, NOTIFY_WORKERS)
         owner.on_death(self._died)
 
     def _died(self) -> None:
