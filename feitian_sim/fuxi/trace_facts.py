@@ -136,6 +136,14 @@ class TuboRegistered(Fact):
     epoch: int
 
 
+@fact("fuxi.workers_given_up", canonical=False, detail=True)
+class WorkersGivenUp(Fact):
+    """A machine's worker runtime has left the probes of an application master unanswered for the probe timeout."""
+
+    app: str
+    machine: str
+
+
 @fact("fuxi.machine_evicted", canonical=False, detail=True)
 class MachineEvicted(Fact):
     """The FuxiMaster of this epoch has dropped all allocations on a machine, whether registered or not."""

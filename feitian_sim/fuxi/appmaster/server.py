@@ -24,6 +24,7 @@ from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.ports import WORKER_ROLE, workers_at
 from feitian_sim.fuxi.prober import Prober, ProbeTarget
+from feitian_sim.fuxi.trace_facts import WorkersGivenUp
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Timer
@@ -222,6 +223,7 @@ class AppMasterServer(ABC):
             yield ProbeTarget(machine, workers_at(machine.name), is_faulty)
 
     def _give_up_workers(self, runtime: ProbeTarget) -> None:
+        self._sim.trace(WorkersGivenUp, self._app, runtime.machine.name)
         self._blacklist_backoff.record_timeout()
         self.update_core("give_up_workers", self._place(runtime.machine.name))
 

@@ -29,6 +29,8 @@ class HealthyProcessesContinue(Invariant):
         self._over: dict[str, None] = {}
         #: Machines that a FuxiMaster has declared dead, and when.
         self._given_up: dict[str, int] = {}
+        #: Workers whose application master has given them up after the probe timeout.
+        self._unresponsive: dict[Name, None] = {}
         #: By machine: the epoch of the last FuxiMaster that its Tubo has reported to.
         self._known: dict[str, int] = {}
         self._taken_back: dict[tuple[str, int, str], int] = {}
@@ -98,6 +100,12 @@ class HealthyProcessesContinue(Invariant):
         self._given_up[fact.machine] = now_ns
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
+
+    @on("fuxi.workers_given_up")
+    def _timed_out(self, now_ns: int, fact: trace_facts.WorkersGivenUp) -> None:
+        for name in self._started_ns:
+            if name[:2] == (fact.machine, fact.app):
+                self._unresponsive[name] = None
 
     @on("operations.requested")
     def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
@@ -202,7 +210,7 @@ class HealthyProcessesContinue(Invariant):
             return True
         if self._taken_back.get((fact.app, fact.unit, fact.machine)) or fact.machine in self._drained:
             return True
-        if (fact.app, fact.machine, piece) in self._surrendered:
+        if (fact.app, fact.machine, piece) in self._surrendered or name_of(fact) in self._unresponsive:
             return True
         # A service stops a worker that must leave as soon as it has no partitions, even its only one.
         if instance == "serve" and (fact.machine in self._disabled or (fact.app, fact.machine) in self._asked):
@@ -217,6 +225,7 @@ class HealthyProcessesContinue(Invariant):
             self._set_back_ns.get(fact.app, -1) >= launched_ns
             or any(
                 self._given_up.get(name[0], -1) >= self._started_ns.get(name, -1)
+                or name in self._unresponsive
                 or (name not in self._busy and (fact.app, instance) not in self._done)
                 or self._taken_back.get((fact.app, fact.unit, name[0]))
                 for name, instance in launches[launched_ns].items()
