@@ -109,10 +109,11 @@ def test_a_service_uses_blacklisted_machines_again_when_they_have_recovered():
 
 
 def test_a_table_is_served_again_after_the_runtime_of_its_only_worker_is_killed():
+    """Packing prefers the broken machine, which also runs the ServiceMaster."""
+    fuxi = {"schedule": {"machine_choice": "pack"}}
     ots = {"workers": 1, "tables": [{"name": "t", "partitions": 1}]}
-    tables = run([], [fault("process-kill", BUSY_WORKER)], "1m", pangu={}, ots=ots).tables
-    _, moved_s = tables.column("fuxi.partition_moved", "time_s")
-    assert 10 < moved_s < 13
+    tables = run([], [fault("process-kill", BUSY_WORKER)], "1m", pangu={}, fuxi=fuxi, ots=ots).tables
+    assert 12 < tables.column("fuxi.partition_moved", "time_s").max() < 13
 
 
 # Hangs
