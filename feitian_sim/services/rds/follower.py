@@ -109,16 +109,20 @@ class Follower:
         # Everything received so far will be written, or was rejected.
         yield from log.durable(log.last_lsn)
         message = m.Follow(
-            member.database.name,
-            member.name,
-            member.address,
-            member.is_replica,
-            log.last_lsn,
-            tuple(log.epochs),
-            storage.is_partial,
+            database=member.database.name,
+            member=member.name,
+            boot=member.boot,
+            address=member.address,
+            is_replica=member.is_replica,
+            last_lsn=log.last_lsn,
+            epochs=tuple(log.epochs),
+            is_empty=storage.is_partial,
         )
         try:
             reply = yield member.endpoint.query(address, message, self._config.standby_timeout)
+            if isinstance(reply, m.Superseded):
+                # The write meets the fence, which stops this boot before it wins an election or serves more reads.
+                yield from storage.confirm_disk()
             if not isinstance(reply, m.Followed) or self._is_over or not self._fence.admits(reply.epoch):
                 return False
             foreign = not storage.is_consistent and reply.epoch != self._copied_epoch

@@ -9,11 +9,12 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterator
 
-from feitian_sim.nuwa.discovery import Registration, Resolver, directory_of
+from feitian_sim.nuwa.discovery import Resolver, directory_of
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.services.ecs.guest_process import Incarnation
+from feitian_sim.services.rds.boot_registration import BootRegistration
 
 
 def service_of(database: str) -> str:
@@ -74,7 +75,7 @@ class PrimaryLease:
         )
         self._members = VersionedFile(client, f"{self._root}members")
         service = replicas_of(self._database) if self._is_replica else service_of(self._database)
-        self._registration = Registration(client, service, self._member, self._address)
+        self._registration = BootRegistration(client, service, self._member, instance.vm.boot, self._address)
         client.on_session_end.append(lambda: self._join() if instance.owner.alive else None)
         client.open(lambda: self._make(iter(self._directories())))
 

@@ -126,11 +126,12 @@ class RowsRead:
 class Follow:
     """Standby or replica to primary: subscribe to redo records. The sender's log ends at ``last_lsn``.
 
-    ``epochs`` lists each epoch in the sender's log with its first LSN.
+    ``boot`` is the boot number of the sender's VM. ``epochs`` lists each epoch in the sender's log with its first LSN.
     """
 
     database: str
     member: str
+    boot: int
     address: str
     is_replica: bool
     last_lsn: int
@@ -150,6 +151,11 @@ class Followed:
     epoch: int
     common_lsn: int
     is_kept: bool
+
+
+@record
+class Superseded:
+    """Primary to standby or replica: reply to ``Follow`` if the primary knows a later boot of the sender's VM."""
 
 
 @record

@@ -111,6 +111,8 @@ class Primary:
         needs_standby = self._database.standby and self._database.on_standby_timeout == "wait"
         self.gate = CommitGate(is_unreplicated=not needs_standby, inherited_lsn=self._storage.log.durable_lsn)
         self._links: dict[str, _Link] = {}
+        # By member, its latest known boot. Links and retained records, which are kept by name, belong to that boot.
+        self._boots = {member.name: member.boot}
         # A follower holds messages that overtake others. If they filled its inbox, the missing one could never enter.
         # The other half of the inbox is a margin.
         self._window_bytes = member.endpoint.inbox_bytes // 2
@@ -268,6 +270,17 @@ class Primary:
     def admit(self, call: IncomingCall) -> None:
         """Handle a follower's request to subscribe to the redo records that it is missing."""
         message: m.Follow = call.message
+        latest_boot = self._boots.get(message.member, 0)
+        if message.boot < latest_boot:
+            call.reply(m.Superseded())
+            return
+        if message.member == self._member.name:
+            # It has this primary's disk, so its acknowledgement would not mean a second copy.
+            call.reply(m.Rejected(READ_ONLY, "the primary is an earlier boot of the same member"))
+            return
+        if message.boot > latest_boot:
+            self._boots[message.member] = message.boot
+            self._links.pop(message.member, None)
         log = self._storage.log
         common = common_lsn(log.epochs, log.durable_lsn, message.epochs, message.last_lsn)
         is_kept = log.since(common) is not None

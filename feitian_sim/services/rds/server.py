@@ -110,7 +110,12 @@ class DatabaseProgram:
     @property
     def members(self) -> list[Member]:
         """The database servers whose VMs run; if several boots of an instance run, only that of the last."""
-        return list({member.instance.id: member for member in self._members.values()}.values())
+        latest: dict[str, Member] = {}
+        for member in self._members.values():
+            # The process of a superseded boot may have restarted after that of the last boot.
+            if member.name not in latest or member.boot > latest[member.name].boot:
+                latest[member.name] = member
+        return list(latest.values())
 
     def primary_of(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""
