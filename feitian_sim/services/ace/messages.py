@@ -99,10 +99,11 @@ class Checked:
 
 @record
 class Started:
-    """Instance to control server: the instance is now serving at this address."""
+    """Instance to control server: this boot of the instance is now serving at this address."""
 
     application: str
     instance: str
+    boot: int
     address: str
 
 

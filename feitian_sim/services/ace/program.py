@@ -97,7 +97,7 @@ class ApplicationServer:
         self._endpoint = endpoint = instance.endpoint(PAGE_PORT)
         self._steps = PageSteps(instance, endpoint, name, self._version.slowdown, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
-        self._threads = open_meter(self._sim, "application", name, config.threads, self._owner)
+        self._threads = open_meter(self._sim, "application", f"{name}#{instance.boot}", config.threads, self._owner)
         self._admission = Admission(self._sim, config.admission, config.threads, self._start, self._shed)
         self._is_closed = False
         self._closed_ns = 0
@@ -109,7 +109,7 @@ class ApplicationServer:
     def register(self, directory: LeaderDirectory) -> None:
         """Register this instance's address with the control server."""
         finder = LeaderFinder(self._endpoint, directory)
-        message = m.Started(self._config.name, self._name, self._endpoint.address)
+        message = m.Started(self._config.name, self._name, self._instance.boot, self._endpoint.address)
         send_until_answered(self._owner, partial(finder.call, message, _CALL_NS), _RETRY_NS)
 
     def _check(self, call: IncomingCall) -> None:

@@ -99,7 +99,12 @@ class Fleet:
         def compared(answer: Answer) -> None:
             if (not answer.ok or answer.value != content) and self._listed.get(name) == address:
                 # Delete and recreate the entry, since routers watch the names in the list.
-                self._nuwa.delete(path, lambda _: self.enlist(name, address))
+                self._nuwa.delete(path, deleted)
+
+        def deleted(_: Answer) -> None:
+            # A later boot may have been enlisted meanwhile.
+            if name in self._listed:
+                self.enlist(name, self._listed[name])
 
         self._nuwa.create(path, content, written)
 

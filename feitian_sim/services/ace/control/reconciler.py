@@ -147,16 +147,20 @@ class Reconciler:
         self._progress_ns = self._sim.now
 
     def started(self, message: m.Started, done: Callable[[], object]) -> None:
-        """Record and publish the address of an instance that has started serving, possibly on a new host."""
+        """Record and publish the address of an instance that has started serving, possibly on a new host.
+
+        The message of a superseded boot can arrive after that of its successor, and is ignored then.
+        """
         instance = self.record.find(message.instance)
-        if instance is None or instance.is_leaving or instance.address == message.address:
+        if instance is None or instance.is_leaving or message.boot <= instance.boot:
             done()
             return
         if not instance.address:
             name, version = instance.name, instance.version
             self._sim.emit(InstanceServing(self.record.name, name, version, instance.ordered_ns))
         enlist = partial(self.fleet.enlist, message.instance, message.address)
-        self._change(self.record.with_instance(message.instance, address=message.address), enlist, done)
+        changed = self.record.with_instance(message.instance, address=message.address, boot=message.boot)
+        self._change(changed, enlist, done)
 
     def reported(self, router: str, report: m.PoolReport) -> None:
         """Handle a router's load and health report: update instance health, autoscale and reconcile."""

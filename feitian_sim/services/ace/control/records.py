@@ -27,6 +27,8 @@ class AppInstance:
     address: str = ""
     #: Whether it is being removed. This is irreversible.
     is_leaving: bool = False
+    #: The boot of its VM that has the address; 0 until it serves.
+    boot: int = 0
 
 
 @record
