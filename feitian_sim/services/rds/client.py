@@ -37,7 +37,7 @@ from feitian_sim.services.rds.errors import (
     UNKNOWN_OUTCOME,
     RdsError,
 )
-from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
+from feitian_sim.services.rds.facts import REPLICA_READ, TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 
 #: The errors that count against a circuit breaker. The others are answers of a healthy server.
@@ -211,8 +211,8 @@ class DatabaseClient:
         self._emit(op, start_ns, tries, "", transaction is not None and transaction.is_unreplicated)
         return result
 
-    def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str | None) -> Steps:
-        """Run ``attempt(number, until_ns)`` under the client policy. ``op``: None for a replica read."""
+    def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str) -> Steps:
+        """Run ``attempt(number, until_ns)`` under the client policy. ``op`` labels the emitted facts."""
         sim, policy, attempts, pause_ns = self.sim, self._policy, 0, 0
         until_ns = policy.start(sim.now, until_ns)
         self._counters.operations += 1
@@ -231,8 +231,7 @@ class DatabaseClient:
                     if error.code == SERVER_LOST:
                         policy.config.report_timeout(sim, "rds", until_ns)
                     raise
-                if op is not None:
-                    sim.trace(TryFailed, self.database, op, error.code)
+                sim.trace(TryFailed, self.database, op, error.code)
                 yield from self._pause(pause_ns := next_ns, error.code)
             else:
                 policy.succeeded(sim.now)
@@ -307,11 +306,28 @@ class DatabaseClient:
     def read(self, *statements: Select | SelectRange, until_ns: int | None = None) -> Generator[Any, Any, m.RowsRead]:
         """Read a consistent snapshot from one of the replicas; returns the results and their maximum staleness.
 
-        The first attempt goes to a replica in the client's zone, if there is one.
+        The first attempt goes to a replica in the client's zone, if there is one. The read is recorded as a transaction.
         """
-        found: m.RowsRead = yield from self._retried(
-            partial(self._read, m.ReadRows(self.database, statements)), until_ns, None
+        message = m.ReadRows(self.database, statements)
+        start_ns = self.sim.now
+        tries = 0
+
+        def attempt(attempts: int, until_ns: int) -> Steps:
+            nonlocal tries
+            tries = attempts
+            return self._read(message, attempts, until_ns)
+
+        unfinished_number = self.sim.unfinished.start(
+            start_ns, TransactionEnded.kind, REPLICA_READ, self.load or self.name
         )
+        try:
+            found: m.RowsRead = yield from self._retried(attempt, until_ns, REPLICA_READ)
+        except RdsError as error:
+            self._emit(REPLICA_READ, start_ns, tries, error.code, False)
+            raise
+        finally:
+            self.sim.unfinished.end(unfinished_number)
+        self._emit(REPLICA_READ, start_ns, tries, "", False)
         return found
 
     def _read(self, message: m.ReadRows, attempt: int, until_ns: int) -> Generator[Any, Any, m.RowsRead]:

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from feitian_sim.kernel import Fact, fact
 
+#: The ``op`` of a read from a replica, which counts as a read-only transaction.
+REPLICA_READ = "read-replica"
+
 
 @fact("rds.transaction", canonical=False)
 class TransactionEnded(Fact):
     """A client's transaction has ended, including all retries. ``error``: its code; empty if it has committed.
 
-    ``op``: the kind of transaction, as its load calls it. ``is_unreplicated``: committed without a copy on a standby.
+    ``op``: the kind of transaction, as its load calls it; ``read-replica`` for a read from a replica.
+    ``is_unreplicated``: committed without a copy on a standby.
     """
 
     database: str

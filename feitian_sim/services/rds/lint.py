@@ -91,6 +91,24 @@ def loads_have_databases(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*path, "database"), f"{load.database} needs the dataset {wanted} for this load")
 
 
+def loads_have_replicas(scenario: LintContext) -> Iterator[Problem]:
+    """Check that the database of a load that reads only from replicas has one."""
+    rds = scenario.config(RdsConfig)
+    if rds is None or not scenario.is_valid(("rds",)):
+        return
+    without_replicas = [database.name for database in rds.databases if not database.replicas]
+    for path, load in scenario.items("load"):
+        if not isinstance(load, RdsBankLoad | RdsRowsLoad) or load.database not in without_replicas:
+            continue
+        write_weight = load.transfer if isinstance(load, RdsBankLoad) else load.write
+        if not load.read and not write_weight:
+            message = (
+                f"this load reads only from replicas, and {load.database} has none: add replicas: 1 to the database, "
+                "or use read instead"
+            )
+            yield scenario.problem((*path, "read_replica"), message)
+
+
 def faults_hit_members(scenario: LintContext) -> Iterator[Problem]:
     """Warn of a fault on the agent's process, which users mistake for the database."""
     for path, fault in scenario.items("faults"):
@@ -130,6 +148,7 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
 ERRORS: tuple[LintRule, ...] = (
     databases_are_possible,
     loads_have_databases,
+    loads_have_replicas,
     lambda scenario: size_errors(scenario, _size_limits(scenario)),
 )
 WARNINGS: tuple[LintRule, ...] = (

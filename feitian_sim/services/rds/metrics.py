@@ -24,6 +24,7 @@ from feitian_sim.services.ecs.metrics import unreachable_hosts
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
+from feitian_sim.services.rds.facts import REPLICA_READ
 from feitian_sim.services.rds.ports import name_process
 from feitian_sim.services.rds.stalls import stalled
 
@@ -73,9 +74,15 @@ def _failed(tables: Tables) -> Measured:
     return float(np.count_nonzero(found["error"] != "")) if found else None
 
 
+def _drop_replica_reads(columns: Mapping[str, Column]) -> Mapping[str, Column]:
+    return select(columns, columns["op"] != REPLICA_READ) if "op" in columns else columns
+
+
 def _longest_pause(tables: Tables) -> Measured:
-    unfinished = rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION)
-    databases, pauses = list(_by_database(tables.columns(_TRANSACTION))), []
+    # A read from a replica neither waits for the primary nor shows that it serves.
+    unfinished = _drop_replica_reads(rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION))
+    databases = list(_by_database(_drop_replica_reads(tables.columns(_TRANSACTION))))
+    pauses = []
     for name, found in databases:
         in_flight = unfinished if len(databases) == 1 else rows(unfinished, load=tuple(np.unique(found["load"])))
         open_s = in_flight.get("start_s", np.zeros(0))
@@ -228,7 +235,8 @@ METRICS: tuple[Metric, ...] = (
         "rds.longest_commit_pause_s",
         "s",
         "Longest time without a commit while clients of a database waited for a transaction, after the warm-up "
-        "(rds.commit_answered, rds.transaction). If nothing had committed since, it is a lower bound.",
+        "(rds.commit_answered, rds.transaction). Reads from replicas do not count. If nothing had committed since, "
+        "it is a lower bound.",
         _longest_pause,
         label="longest RDS commit stall",
         category="duration",
@@ -238,8 +246,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.transactions_failed_count",
         "",
-        "Transactions that ended with an error after the warm-up, after all retries (rds.transaction). Those that the "
-        "client rolled back on purpose do not count.",
+        "Transactions and reads from replicas that ended with an error after the warm-up, after all retries "
+        "(rds.transaction). Those that the client rolled back on purpose do not count.",
         _failed,
         label="failed RDS transactions",
         category="failure",
@@ -249,7 +257,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.transactions_per_s",
         "1/s",
-        "Transactions of clients that have committed, over the loads' active time after the warm-up (rds.transaction).",
+        "Transactions of clients that have committed, and reads that replicas have answered, over the loads' active time "
+        "after the warm-up (rds.transaction).",
         _per_s,
         label="RDS transaction rate",
         category="rate",
@@ -282,8 +291,8 @@ METRICS: tuple[Metric, ...] = (
         "rds.transaction_latency_s",
         "s",
         "Time from the start to the end of each transaction that has committed after the warm-up, all its tries "
-        "included (rds.transaction). One that had not ended counts with the time until the end of the run. "
-        + FAILURES_COUNT,
+        "included (rds.transaction). A read from a replica is a transaction. One that had not ended counts with the time "
+        "until the end of the run. " + FAILURES_COUNT,
         lambda tables: request_latencies(tables, _TRANSACTION, is_failure=is_failure),
         statistics=True,
         tail=True,

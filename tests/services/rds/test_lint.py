@@ -35,6 +35,8 @@ load: [{kind: rds-oltp, clients: 2, database: orders}]
         ("dataset: {kind: bank}", "", "", "8:47: orders needs the dataset {kind: tpcc} or {kind: records} for this load"),
         ("dataset: {kind: tpcc}", "rds-oltp", "rds-append, table: lists", "orders has no table 'lists': add tables"),
         ("dataset: {kind: tpcc}", "rds-oltp", "rds-bank", "8:47: orders needs the dataset {kind: bank} for this load"),
+        ("dataset: {kind: bank}", "rds-oltp", "rds-bank, read_replica: 1", "only from replicas, and orders has none"),
+        ("tables: [{name: t}]", "rds-oltp", "rds-rows, table: t, read_replica: 1", "and orders has none"),
     ],
 )
 def test_what_is_wrong(rds: str, old: str, new: str, message: str):

@@ -19,3 +19,19 @@ def test_a_time_without_customers_is_no_pause_of_commits():
     facts = {"rds.commit_answered": commits, "rds.transaction": requested}
     (metric,) = (metric for metric in METRICS if metric.id == "rds.longest_commit_pause_s")
     assert metric.compute(Tables(lambda kind: facts.get(kind, {}), duration_s=40.0)) == 6.0
+
+
+def test_reads_from_replicas_do_not_wait_for_commits():
+    """Commits at 10 and 31 s, whose clients wait for 1 s each. A read from a replica fails from 11 s until 29 s."""
+    commits = {"time_s": np.array([10.0, 31.0]), "database": np.array(["d"] * 2)}
+    requested = {
+        "time_s": np.array([10.0, 29.0, 31.0]),
+        "start_s": np.array([9.0, 11.0, 30.0]),
+        "database": np.array(["d"] * 3),
+        "load": np.array(["l"] * 3),
+        "op": np.array(["transfer", "read-replica", "transfer"]),
+        "error": np.array(["", SERVER_LOST, ""]),
+    }
+    facts = {"rds.commit_answered": commits, "rds.transaction": requested}
+    (metric,) = (metric for metric in METRICS if metric.id == "rds.longest_commit_pause_s")
+    assert metric.compute(Tables(lambda kind: facts.get(kind, {}), duration_s=40.0)) == 1.0
