@@ -114,6 +114,7 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
      {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "replog.elections_count": 1},
      {"replog.elections_count": 0}),
     ("autoscaler-lag", [FUXI, "ecs={}", APPLICATION], {"ace.instances_count.max": 24}, {"ace.instances_count.max": 1}),
+    ("health-checks", [FUXI, "ecs={}", APPLICATION], {"ace.page_latency_s.max": 10}, {"ace.page_latency_s.max": 1}),
 ]  # fmt: skip
 
 

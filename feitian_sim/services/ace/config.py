@@ -33,7 +33,8 @@ class HealthConfig(StrictModel):
     timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("2s"),
         gt=0,
-        description="A check fails without an answer within this time, in time units; default 2s. Source: as every.",
+        description="A check fails without an answer within this time, in time units; default 2s. A check never waits "
+        "for threads or the CPU. Source: as every.",
     )
     rise: Annotated[int, OneOf(1, 3)] = Field(
         default=2,

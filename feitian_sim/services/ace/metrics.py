@@ -7,12 +7,13 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.kernel.measures.intervals import lengths, longest_pause
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
-from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
+from feitian_sim.runtime.limitations import BUSY, Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ace.config import AceConfig
@@ -239,6 +240,15 @@ def _has_scaled_out(run: MeasuredRun) -> bool:
     return scales and run.value("ace.instances_count.max") > sum(application.instances for application in applications)
 
 
+def _could_fail_health_checks(run: MeasuredRun) -> bool:
+    """Whether some page took longer than a health check may, and the load rather than a fault can be the cause."""
+    timeout_ns = min(
+        (application.routing.health.timeout for application in run.config(AceConfig).applications), default=0
+    )
+    is_slow = run.value("ace.page_latency_s.max") > timeout_ns / SECOND
+    return is_slow and (run.utilization("application", "ace_vcpu") > BUSY or not run.scenario.faults)
+
+
 LIMITATIONS = (
     Limitation(
         "autoscaler-lag",
@@ -246,6 +256,12 @@ LIMITATIONS = (
         "Kubernetes would add instances later: its autoscaler sees their CPU use only after a delay",
         _has_scaled_out,
         factor=3,
+    ),
+    Limitation(
+        "health-checks",
+        "ace.page_latency_s.* ace.errors_ratio ace.pages_per_s",
+        "real overload could be worse: health checks never wait for threads or the CPU, so a busy instance passes them",
+        _could_fail_health_checks,
     ),
 )
 
