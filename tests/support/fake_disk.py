@@ -63,6 +63,10 @@ class FakeBlockFile:
         assert offset + length <= self.size_bytes
         yield from ()
 
+    def drain(self) -> Generator[Any, Any, None]:
+        """Do nothing: the operations of a process end with it."""
+        yield from ()
+
     def flush(self) -> Generator[Any, Any, None]:
         written = dict(self.undo)
         now_ns = self._sim.now

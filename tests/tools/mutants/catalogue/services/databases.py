@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.services.rds import primary
+from feitian_sim.services.rds.boot_registration import BootRegistration
 from feitian_sim.services.rds.client import DatabaseClient
 from feitian_sim.services.rds.commit_gate import CommitGate
 from feitian_sim.services.rds.engine.buffer_pool import BufferPool
@@ -23,6 +24,7 @@ from tests.tools.mutants.edits import edit
 from tests.tools.mutants.mutant import FirstResult, Hit, Mutant, Patch
 
 _DATABASES = "scenarios/check/databases.yaml"
+_BOOTS = "scenarios/check/boots.yaml"
 _m = Mutant
 
 
@@ -167,6 +169,17 @@ def _divergence_is_not_seen(patch: Patch, hit: Hit) -> None:
     patch.setattr(primary, "common_lsn", by_length)
 
 
+def _one_entry_for_all_boots(patch: Patch, hit: Hit) -> None:
+    create = BootRegistration.__init__
+
+    def as_first_boot(self: BootRegistration, client: Any, service: str, member: str, boot: int, address: str) -> None:
+        if boot > 1:
+            hit()
+        create(self, client, service, member, 1, address)
+
+    patch.setattr(BootRegistration, "__init__", as_first_boot)
+
+
 MUTANTS: tuple[Mutant, ...] = (
     _m(
         "RD-01",
@@ -200,6 +213,24 @@ MUTANTS: tuple[Mutant, ...] = (
         edit(Member._take_over, "yield from storage.confirm_disk()", "pass"),
         _DATABASES,
         # The check's own faults lead there, and random ones mostly break their sequence.
+        profile="none",
+    ),
+    _m(
+        "RD-23",
+        "a primary takes its own next boot for its standby",
+        "found here, unplanted",
+        ("RD1", "RD3"),
+        edit(Primary.admit, "if message.member == self._member.name:", "if False:"),
+        _BOOTS,
+        profile="none",
+    ),
+    _m(
+        "RD-24",
+        "all boots of a replica register under one name, so a superseded boot takes the entry away",
+        "found here, unplanted",
+        ("RG4", "RD5"),
+        _one_entry_for_all_boots,
+        _BOOTS,
         profile="none",
     ),
     _m(
