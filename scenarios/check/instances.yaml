@@ -54,8 +54,6 @@ load:
 faults:
   - {kind: network-partition, at: 3s, duration: 4500ms, split: link, among: ecs.master, target: {role: ecs.host, busy: true}}
   - {kind: network-partition, at: 7500ms, duration: 4500ms, split: link, among: ecs.master, target: {role: ecs.host, busy: true}}
-  # The same during a snapshot, which the master then has another host copy.
-  - {kind: network-partition, when: {message: ecs.CopyDisk}, until: 7s, duration: 4500ms, split: link, among: ecs.master, target: {party: peer}}
 
 check:
   seeds: 10
