@@ -171,7 +171,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "an instance of an application that boots on another host keeps its old address in the routers' list",
         "Kubernetes issue 69668 and Helm issue 6179: endpoints are not updated with the new address of a pod",
         (),
-        edit(Reconciler.started, "or instance.address == message.address:", "or instance.address:"),
+        edit(Reconciler.started, "or message.boot <= instance.boot:", "or instance.address:"),
         scenario="scenarios/check/pages.yaml",
         origin="blind-2",
         first_result=FirstResult("found", 5, "pages", "TN3"),
