@@ -24,7 +24,10 @@ _SEQUENCE_BITS = 34
 
 
 class Candidate:
-    """One candidate in the election at ``directory``, a path that ends in ``/`` and exists."""
+    """One candidate in the election at ``directory``, a path that ends in ``/`` and exists.
+
+    ``value``: the content of the candidate's file, by which other processes can identify the candidate.
+    """
 
     def __init__(
         self,
@@ -34,6 +37,8 @@ class Candidate:
         directory: str,
         on_elected: Callable[[int], object],
         on_deposed: Callable[[], object],
+        *,
+        value: bytes = b"",
     ) -> None:
         self._sim = sim
         self._owner = owner
@@ -41,6 +46,7 @@ class Candidate:
         self._directory = directory
         self._on_elected = on_elected
         self._on_deposed = on_deposed
+        self._value = value
         self._path = ""
         # Whether it is a candidate, and the number of its attempts: answers to earlier attempts are ignored.
         self._attempt = 0
@@ -69,7 +75,7 @@ class Candidate:
         self._wants = True
         self._attempt += 1
         stands = partial(self._entered, self._attempt)
-        self._client.create(self._directory + _PREFIX, b"", stands, ephemeral=True, sequential=True)
+        self._client.create(self._directory + _PREFIX, self._value, stands, ephemeral=True, sequential=True)
 
     def preload_campaign(self, path: str, before: str) -> None:
         """Start the run as an existing candidate: watch the predecessor file ``before``; if empty, be leader."""

@@ -13,7 +13,7 @@ class Lock:
     """One process's request for the lock at ``directory``.
 
     ``on_held(token)`` is called when the process acquires the lock, ``on_lost()`` when it can no longer be sure that it
-    holds the lock.
+    holds the lock. ``value``: the content of the process's file in ``directory``.
     """
 
     def __init__(
@@ -24,8 +24,10 @@ class Lock:
         directory: str,
         on_held: Callable[[int], object],
         on_lost: Callable[[], object],
+        *,
+        value: bytes = b"",
     ) -> None:
-        self._candidate = Candidate(sim, owner, client, directory, on_held, on_lost)
+        self._candidate = Candidate(sim, owner, client, directory, on_held, on_lost, value=value)
 
     @property
     def token(self) -> int:

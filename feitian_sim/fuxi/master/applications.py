@@ -3,7 +3,7 @@
 The client chooses an application's name, so submission is idempotent. The application master is scheduled like any other
 process, as the application's resource unit 0. If it exits before the application ends, another is started with a higher
 attempt number. Attempt numbers increase even across FuxiMaster failovers, so a process that knows of a later attempt can
-reject an earlier one.
+reject an earlier one. The master of a service is also replaced when it loses its lock in Nuwa (:mod:`.lock_watcher`).
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from feitian_sim.fuxi.appmaster.application import Kinds
 from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted, MasterPlaced
 from feitian_sim.fuxi.job.plan import JobPlan, plan_rollback
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState
-from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
+from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send, WatchLock
 from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
 from feitian_sim.fuxi.messages import (
     NOT_SERVING,
@@ -24,6 +24,7 @@ from feitian_sim.fuxi.messages import (
     GetAppStatus,
     Granted,
     MasterProcess,
+    Preference,
     Register,
     StartMaster,
     Status,
@@ -179,7 +180,7 @@ class Applications:
 
     # The application master
 
-    def want_master(self, app: AppState, now_ns: int) -> None:
+    def want_master(self, app: AppState, now_ns: int, preferences: tuple[Preference, ...] = ()) -> None:
         """Mark the application as having no master, and request resources to start one."""
         context = self._context
         app.state = "waiting"
@@ -188,7 +189,7 @@ class Applications:
         if self.settled:
             # The previous master's requests are void.
             app.requested = True
-            demand = UnitDemand(0, 1, priority=app.master.priority, avoid=tuple(app.avoid))
+            demand = UnitDemand(0, 1, priority=app.master.priority, preferences=preferences, avoid=tuple(app.avoid))
             context.apply(context.scheduler.register(app.name, (demand,), now_ns), now_ns)
 
     def _has_master(self, app: AppState, attempt: int, machine: int, now_ns: int) -> None:
@@ -270,7 +271,35 @@ class Applications:
             if app.state == "starting":
                 place = context.machines[app.machine].name
                 context.emit(AppStarted(app.name, place, app.attempt, now_ns - app.since_ns))
+            if app.record.kind == "service":
+                # A master whose start this FuxiMaster has not seen has had its time to request the lock.
+                grace_ns = context.config.services.session if app.state == "starting" else 0
+                context.do(WatchLock(app.name, app.attempt, grace_ns))
             app.state, app.address = "running", address
+
+    def is_running(self, name: str, attempt: int) -> bool:
+        """Return whether ``attempt`` is the application's current master, and has started."""
+        app = self._context.apps.get(name)
+        return app is not None and app.attempt == attempt and app.state == "running"
+
+    def lock_lost(self, name: str, attempt: int, now_ns: int) -> None:
+        """Replace a ServiceMaster that has no file in its service's lock, and stop its process if it still exists."""
+        context = self._context
+        if self.is_running(name, attempt):
+            self.order_master_end(context.machines[context.apps[name].machine], EndMaster(context.epoch, name, attempt))
+            self.master_ended(name, attempt, "lock-lost", now_ns)
+
+    def _prefer_elsewhere(self, suspect: MachineState) -> tuple[Preference, ...]:
+        """Return preferences for the other racks, or for the other machines in a cluster of one rack.
+
+        A ServiceMaster is replaced before its machine is declared lost, so the scheduler still offers that machine and
+        its rack. A successor that is placed on a dead machine would wait for the heartbeat timeout.
+        """
+        machines = self._context.machines
+        racks = dict.fromkeys(machine.rack for machine in machines if machine.rack != suspect.rack)
+        if racks:
+            return tuple(Preference("rack", rack, 1) for rack in racks)
+        return tuple(Preference("machine", machine.name, 1) for machine in machines if machine is not suspect)
 
     def master_ended(self, name: str, attempt: int, reason: str, now_ns: int) -> None:
         """Handle the exit of an application's latest master: start another, or fail a job after too many exits.
@@ -293,6 +322,8 @@ class Applications:
                 del app.avoid[next(iter(app.avoid))]
         if app.record.kind == "job" and app.failures >= context.config.application_master.attempts:
             self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)
+        elif app.record.kind == "service":
+            self.want_master(app, now_ns, self._prefer_elsewhere(context.machines[app.machine]))
         else:
             self.want_master(app, now_ns)
 

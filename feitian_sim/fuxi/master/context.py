@@ -100,6 +100,7 @@ class MachineState:
 
     index: int
     name: str
+    rack: str
     capacity: Vector
     standing: Standing = "unknown"
     #: Incarnation of its Tubo, and how often the machine has booted.
@@ -140,7 +141,7 @@ class MasterContext:
         #: know.
         self.epoch = epoch
         self.machines = [
-            MachineState(index, place.name, capacity)
+            MachineState(index, place.name, place.rack, capacity)
             for index, (place, capacity) in enumerate(zip(places, capacities, strict=True))
         ]
         self.index = {place.name: index for index, place in enumerate(places)}

@@ -56,4 +56,16 @@ class Emit:
     fact: Fact
 
 
-Effect = Reply | Reject | Send | Keep | Emit
+@record
+class WatchLock:
+    """Effect: watch a service's lock; ``Master.lock_lost`` is called if this attempt of its master has no file there.
+
+    ``grace_ns``: the time that the attempt has to create its file.
+    """
+
+    app: str
+    attempt: int
+    grace_ns: int
+
+
+Effect = Reply | Reject | Send | Keep | Emit | WatchLock

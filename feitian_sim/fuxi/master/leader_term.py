@@ -13,9 +13,10 @@ from functools import partial
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import Decided, Decisions, MasterReady, UnitsGranted
-from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Reject, Reply, Send
+from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Reject, Reply, Send, WatchLock
 from feitian_sim.fuxi.master.hard_records import EndRecord, HardRecord
 from feitian_sim.fuxi.master.hard_state import Writer
+from feitian_sim.fuxi.master.lock_watcher import LockWatcher
 from feitian_sim.fuxi.master.master import Master
 from feitian_sim.fuxi.master.output_cleaner import OutputCleaner
 from feitian_sim.fuxi.master.trace import emit_waiting, trace_decisions
@@ -37,6 +38,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Fact, Owner, Simulation, Timer, Unfinished
 from feitian_sim.kuafu import CallError, IncomingCall
+from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import Admission, Reason
 from feitian_sim.runtime.retry_contract import Execution, RequestTable
@@ -58,6 +60,7 @@ class LeaderTerm:
         sim: Simulation,
         process: ServerProcess,
         core: Master,
+        nuwa: NuwaClient,
         writer: Writer,
         config: FuxiConfig,
         elected_ns: int,
@@ -70,6 +73,7 @@ class LeaderTerm:
         self._machine = process.machine
         self._endpoint = process.endpoint
         self.core = core
+        self._nuwa = nuwa
         self._writer = writer
         self._config = config
         self._elected_ns = elected_ns
@@ -243,6 +247,8 @@ class LeaderTerm:
                     self._emit(effect.fact, self.epoch)
                 case Keep():
                     self._writer.write(effect.record, partial(self._written, effect.record))
+                case WatchLock():
+                    self._watch_lock(effect)
         if not self._flushing and self.core.context.has_messages:
             self._flushing = True
             self._owner.call_later(0, self._flush)
@@ -301,6 +307,16 @@ class LeaderTerm:
         else:
             # Its session is over, or nearly: another FuxiMaster may have been elected.
             self._step_down()
+
+    def _watch_lock(self, order: WatchLock) -> None:
+        LockWatcher(
+            self._owner,
+            self._nuwa,
+            order,
+            retry_ns=self._config.retry,
+            is_current=partial(self.core.applications.is_running, order.app, order.attempt),
+            on_missing=lambda: self.run(self.core.lock_lost(order.app, order.attempt, self._sim.now)),
+        ).start()
 
     # Time
 

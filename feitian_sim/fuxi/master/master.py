@@ -170,6 +170,13 @@ class Master:
         self.applications.not_submitted(record, reason)
         return self.context.take()
 
+    def lock_lost(self, app: str, attempt: int, now_ns: int) -> list[Effect]:
+        """Replace a ServiceMaster that neither holds its service's lock nor waits for it."""
+        self.applications.lock_lost(app, attempt, now_ns)
+        if not self.settled:
+            self._check_whether_rebuilt(now_ns)
+        return self.context.take()
+
     def answered(self, sent: Send, reply: Ack | None, now_ns: int) -> list[Effect]:
         """Handle the reply to a message that the FuxiMaster sent; ``reply`` is None if none arrived."""
         received = reply is not None

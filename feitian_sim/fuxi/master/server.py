@@ -118,6 +118,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
             sim=self._sim,
             process=self.process,
             core=core,
+            nuwa=self.client,
             writer=writer,
             config=parts.config,
             elected_ns=self._elected_ns,

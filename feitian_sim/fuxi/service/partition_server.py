@@ -210,6 +210,9 @@ class PartitionServer:
         """Handle a :class:`Hold` message, which lists exactly the partitions that this worker must serve."""
         message: Hold = call.message
         if self.partitions.accepts(message.attempt, message.number):
+            if message.address != self._master:
+                # The lease has been running down since the previous master ended.
+                self._report()
             self._master = message.address
             self._wanted = message.rows
             if self._in_lease():

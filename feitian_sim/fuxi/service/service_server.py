@@ -56,7 +56,15 @@ class ServiceServer(AppMasterServer):
         self._pins_paths = {role: plan.pins_path for role, plan in enumerate(plans) if isinstance(plan, PinsWorkers)}
         self._pins: dict[int, Pins] = {}
         self._nuwa = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
-        self._file = TableFile(self._sim, self._owner, self._app, self._nuwa, self.kill, host.config.retry)
+        self._file = TableFile(
+            sim=self._sim,
+            owner=self._owner,
+            app=self._app,
+            attempt=self._attempt,
+            client=self._nuwa,
+            replaced=self.kill,
+            retry_ns=host.config.retry,
+        )
         host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
         self._clock.on_change(self._owner, self._clock_changed)
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)

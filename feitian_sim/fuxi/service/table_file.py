@@ -2,6 +2,9 @@
 
 A ServiceMaster whose session has expired, or whose write finds another version, has been replaced or must assume so. Its
 process ends and a new one starts, so unanswered requests to Nuwa need no follow-up.
+
+Each file in the lock's directory contains the attempt number of its ServiceMaster. The holder of the lock ends when a later
+attempt waits for the lock: the FuxiMaster has replaced the holder, but may have no Tubo through which to stop it.
 """
 
 from __future__ import annotations
@@ -12,6 +15,7 @@ from feitian_sim.fuxi.service.table import Table, decoded
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.lock import Lock
+from feitian_sim.nuwa.messages import Fired
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 
@@ -21,6 +25,16 @@ FOLDER = "/fuxi/services/"
 def table_path(app: str) -> str:
     """The path of a service's table."""
     return f"{FOLDER}{app}/table"
+
+
+def lock_folder(app: str) -> str:
+    """The directory of a service's lock."""
+    return f"{FOLDER}{app}/master/"
+
+
+def parse_attempts(answer: Answer) -> list[int]:
+    """Return the attempts that hold a service's lock or wait for it, from a ``values`` read of the lock's directory."""
+    return [int(value) for _, value in answer.value]
 
 
 class TableFile:
@@ -35,17 +49,20 @@ class TableFile:
         sim: Simulation,
         owner: Owner,
         app: str,
+        attempt: int,
         client: NuwaClient,
         replaced: Callable[[], object],
         retry_ns: int,
     ) -> None:
         self._owner = owner
+        self._app = app
+        self._attempt = attempt
         self._client = client
         self._clock = client.machine.clock
         self._replaced = replaced
         self._retry_ns = retry_ns
-        self._folders = ("/fuxi/", FOLDER, f"{FOLDER}{app}/", f"{FOLDER}{app}/master/")
-        self._lock = Lock(sim, owner, client, self._folders[-1], self._held, replaced)
+        self._folders = ("/fuxi/", FOLDER, f"{FOLDER}{app}/", lock_folder(app))
+        self._lock = Lock(sim, owner, client, lock_folder(app), self._held, replaced, value=str(attempt).encode())
         self._then: Callable[[], object] = replaced
         self._file = VersionedFile(client, table_path(app))
         client.on_session_end.append(replaced)
@@ -67,7 +84,15 @@ class TableFile:
             self._client.create(self._folders[number], b"", lambda _: self._make_folder(number + 1))
 
     def _held(self, _: int) -> None:
+        self._watch_successors()
         self._then()
+
+    def _watch_successors(self, _: Fired | None = None) -> None:
+        self._client.read("values", lock_folder(self._app), self._check_successors, watch=self._watch_successors)
+
+    def _check_successors(self, answer: Answer) -> None:
+        if answer.ok and any(attempt > self._attempt for attempt in parse_attempts(answer)):
+            self._replaced()
 
     def read(self, then: Callable[[Table | None], object]) -> None:
         """Read the table, then pass it to ``then``; None: there is none yet."""

@@ -1,0 +1,78 @@
+"""The FuxiMaster's watch on the lock of a service, by which it finds a dead, paused or isolated ServiceMaster.
+
+A ServiceMaster has an ephemeral file in the lock's directory while it holds the lock or waits for it. Nuwa deletes the
+file after ``fuxi.services.session`` of silence. That is long before the FuxiMaster gives a silent machine up, and before
+the leases of the workers end. Bigtable's master watches the locks of its tablet servers in the same way (OSDI 2006,
+sec. 5.2).
+
+Safety does not depend on this watch. A needless successor only waits for the lock, as any other successor does.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+
+from feitian_sim.fuxi.master.effects import WatchLock
+from feitian_sim.fuxi.service.table_file import lock_folder, parse_attempts
+from feitian_sim.kernel import Owner
+from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.messages import Fired
+from feitian_sim.nuwa.results import Answer
+
+
+class LockWatcher:
+    """Calls ``on_missing()`` if one attempt of a ServiceMaster has lost its lock file, or has not created it in time.
+
+    The watch ends with ``owner``, or once ``is_current()`` is false. A failed read is retried after ``retry_ns``.
+    """
+
+    def __init__(
+        self,
+        owner: Owner,
+        client: NuwaClient,
+        order: WatchLock,
+        *,
+        retry_ns: int,
+        is_current: Callable[[], bool],
+        on_missing: Callable[[], object],
+    ) -> None:
+        self._owner = owner
+        self._client = client
+        self._order = order
+        self._retry_ns = retry_ns
+        self._is_current = is_current
+        self._on_missing = on_missing
+        # Whether the file must exist by now: it has been seen, or the time for its creation is over.
+        self._is_expected = not order.grace_ns
+
+    def start(self) -> None:
+        """Read the lock's directory, and watch it."""
+        self._read(watch=True)
+        if not self._is_expected:
+            self._owner.call_later(self._order.grace_ns, self._end_grace)
+
+    def _end_grace(self) -> None:
+        self._is_expected = True
+        self._read(watch=False)
+
+    def _changed(self, _: Fired) -> None:
+        self._read(watch=True)
+
+    def _read(self, watch: bool) -> None:
+        if not self._owner.alive or not self._is_current():
+            return
+        # Answers can overtake each other. Only a linearizable read that starts once the file is expected shows its loss.
+        answered = partial(self._answered, watch, self._is_expected)
+        folder = lock_folder(self._order.app)
+        self._client.read("values", folder, answered, fresh=True, watch=self._changed if watch else None)
+
+    def _answered(self, watch: bool, was_expected: bool, answer: Answer) -> None:
+        if not self._owner.alive or not self._is_current():
+            return
+        if not answer.ok and answer.error != "no-node":
+            self._owner.call_later(self._retry_ns, self._read, watch)
+        elif answer.ok and self._order.attempt in parse_attempts(answer):
+            self._is_expected = True
+        elif was_expected:
+            self._on_missing()
