@@ -13,6 +13,9 @@ answers only while it holds the service's lock in Nuwa. So a ServiceMaster that 
 successor waits once for a lease and the margin if it does not know the leases. A partition is free earlier only if the
 machine's Tubo reports that the process has ended, or the worker itself reports that it has released the partition.
 
+The FuxiMaster watches the lock, and starts a successor when a ServiceMaster loses it. With the default timeouts, the
+successor renews the leases before they end.
+
 A partition's durable state is in its folder in Pangu. The *program* of the role loads a partition from there and answers
 its requests (:mod:`.program`); a role without one has the plain program (:mod:`.plain_program`). The log of a partition
 consists of Pangu log files (:mod:`.partition_log`). An owner takes them over before it reads them. From then on Pangu

@@ -184,7 +184,9 @@ class PartitionServer:
             return
         if not reply.lease_ns:
             self._has_lease = False
-            self._drop_all("stopped")
+            if self.partitions.all():
+                self._drop_all("stopped")
+                self._report()
             return
         until_ns = sent_ns + reply.lease_ns
         if until_ns <= max(self._until_ns, self._clock.monotonic_ns):

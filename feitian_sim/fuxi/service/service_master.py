@@ -6,6 +6,9 @@ A partition changes its owner in this order. First the old owner has lost it: it
 the process has ended, or its lease and the margin have expired. Then the assignment gets the new owner and a new token,
 then the durable table, and then the new owner is notified. To move a partition, the master only omits it from the list of
 what its owner is to hold.
+
+A worker on a lost machine may be healthy, as when only its Tubo has died. The master *dismisses* it with a last, empty
+list, and reassigns its partitions as soon as it confirms that it holds none.
 """
 
 from __future__ import annotations
@@ -30,6 +33,8 @@ from feitian_sim.kernel.portable_math import plain_sum
 _NEVER = 1 << 62
 #: With a larger table no partition is split: the table is one file of Nuwa (N3: at most 1 MB).
 _MAX_TABLE_BYTES = 900_000
+#: The number of the Hold that dismisses a worker. It is above that of any other Hold of the same attempt.
+_DISMISSAL = 1 << 62
 
 
 class ServiceMaster:
@@ -56,6 +61,10 @@ class ServiceMaster:
         self.assignment = PartitionAssignment(table or Table(attempt, 0, 0, 0, ()), attempt)
         #: Former workers that still are owners in the table, and the time until which they may serve.
         self.departed: dict[int, int] = {}
+        # Former workers that were sent a dismissal. They ignore this master's other Holds, so they never return.
+        self._dismissed: dict[int, None] = {}
+        # Machines that were queried for the workers of an earlier attempt, and have not been lost since.
+        self._queried: dict[str, None] = {}
         self._holdings: dict[tuple[int, str], int] = {}
         #: Whether workers of an earlier attempt are still being recovered; no partitions are assigned meanwhile.
         self.is_held = False
@@ -99,6 +108,7 @@ class ServiceMaster:
         existing leases started before it acquired the lock.
         """
         self._holdings = dict(holdings)
+        self._queried = dict.fromkeys(machine for _, machine in holdings)
         self.is_held = True
         for worker in self.assignment.owners():
             self.departed[worker] = now_ns + self._config.wait_ns
@@ -106,7 +116,8 @@ class ServiceMaster:
     def adopt(self, machine: str, states: Iterable[WorkerState], now_ns: int) -> None:
         """Take over the workers that a machine reports as started by an earlier master."""
         for state in states:
-            if state.worker in self.pool.workers or not 0 < state.unit <= len(self._roles):
+            is_known = state.worker in self.pool.workers or state.worker in self._dismissed
+            if is_known or not 0 < state.unit <= len(self._roles):
                 continue
             self.failures.ran_before()
             worker = self.pool.add(state.unit - 1, machine, state.worker)
@@ -160,7 +171,8 @@ class ServiceMaster:
         return there[:count]
 
     def lost(self, machine: str, now_ns: int) -> None:
-        """Remove the workers of a lost machine, but let their leases expire, since it may only be unreachable."""
+        """Remove the workers of a lost machine. They may serve until they confirm their dismissal or their leases end."""
+        self._queried.pop(machine, None)
         for worker in [candidate for candidate in self.pool.workers.values() if candidate.machine == machine]:
             self._depart(worker, worker.until_ns)
         for key in [key for key in self._holdings if key[1] == machine]:
@@ -180,7 +192,8 @@ class ServiceMaster:
         """Mark idle workers as ready, and instruct them to start serving."""
         for number in workers:
             worker = self.pool.workers.get(number)
-            if worker is None and not self.pool.started_here(number) and number not in self.departed:
+            has_left = number in self.departed or number in self._dismissed
+            if worker is None and not self.pool.started_here(number) and not has_left:
                 worker = self.pool.add(role, machine, number)
             if worker is not None:
                 worker.ready = True
@@ -226,6 +239,31 @@ class ServiceMaster:
         del self.pool.workers[worker.number]
         self.departed[worker.number] = until_ns
 
+    def _dismiss_departed(self) -> None:
+        """Dismiss the former workers that still own partitions, except those that may yet be adopted."""
+        for number in self.departed:
+            rows = self.assignment.of(number)
+            if rows and number not in self._dismissed and rows[0].machine not in self._queried:
+                self._dismissed[number] = None
+                self._send_dismissal(number)
+
+    def _send_dismissal(self, number: int) -> None:
+        if rows := self.assignment.of(number):
+            self.pool.effects.holds.append(HoldCommand(number, rows[0].machine, _DISMISSAL, ()))
+
+    def _check_dismissal(self, number: int, holds: Holds, now_ns: int) -> None:
+        """Free the partitions of a former worker at once if its report confirms its dismissal.
+
+        No partition gets two owners. The report shows that the worker has accepted the empty list, and that nothing is
+        loading, served or unloading there. The worker rejects every other Hold of this or an earlier attempt, however
+        late it arrives, so a late renewal gives it a lease on nothing. A later attempt sends it only what the durable
+        table says, and this master cannot change that table once the later attempt has claimed it.
+        """
+        is_confirmed = (holds.attempt, holds.number) == (self.assignment.attempt, _DISMISSAL) and not holds.has
+        if is_confirmed and number in self.departed:
+            self.departed[number] = 0
+            self._settle(now_ns)
+
     def renew(self, message: Renew, now_ns: int) -> Renewed | None:
         """Renew a worker's lease and handle its report. Returns None for an unknown worker during recovery."""
         worker = self.pool.workers.get(message.worker)
@@ -233,6 +271,9 @@ class ServiceMaster:
             if self.is_held:
                 return None
             # The worker was given up and has returned. Another worker has its unit by now.
+            self._check_dismissal(message.worker, message.holds, now_ns)
+            if message.worker in self._dismissed and message.holds.number != _DISMISSAL:
+                self._send_dismissal(message.worker)
             self.pool.effects.revoked.setdefault(message.machine, []).append(message.worker)
             return Renewed(self.assignment.attempt, 0, 0)
         worker.ready = True
@@ -257,6 +298,7 @@ class ServiceMaster:
         """Process a worker's partition report, and reassign the partitions that it has released."""
         worker = self.pool.workers.get(number)
         if worker is None:
+            self._check_dismissal(number, holds, now_ns)
             return
         if holds is not worker.holds or worker.dirty or self.assignment.leaving:
             self._compare(worker, holds, now_ns)
@@ -293,6 +335,8 @@ class ServiceMaster:
         if worker is not None and worker.sent == sent:
             worker.dirty = True
             self._settle(now_ns)
+        elif sent == _DISMISSAL:
+            self._send_dismissal(number)
 
     # Partitions
 
@@ -493,6 +537,7 @@ class ServiceMaster:
         self._expire(now_ns)
         if not self.is_held:
             self.pool.want()
+            self._dismiss_departed()
             self._place(now_ns)
             self._drain(now_ns)
         for worker in self.pool.workers.values():
