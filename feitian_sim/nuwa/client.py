@@ -467,6 +467,7 @@ class NuwaClient:
         ``fresh``: make the read linearizable. ``watch(notice)`` is called once when the result changes, or on every
         change if ``what="below"``. Without ``watch_missing``, no watch is set on a path that does not exist.
         """
+        assert watch is None or not fresh, "the leader answers a linearizable read, and sets no watch"
         watched: Watch | None = None
         if watch is not None:
             self._watch_number += 1

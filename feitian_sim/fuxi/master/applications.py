@@ -180,7 +180,7 @@ class Applications:
 
     # The application master
 
-    def want_master(self, app: AppState, now_ns: int, preferences: tuple[Preference, ...] = ()) -> None:
+    def want_master(self, app: AppState, now_ns: int) -> None:
         """Mark the application as having no master, and request resources to start one."""
         context = self._context
         app.state = "waiting"
@@ -189,7 +189,7 @@ class Applications:
         if self.settled:
             # The previous master's requests are void.
             app.requested = True
-            demand = UnitDemand(0, 1, priority=app.master.priority, preferences=preferences, avoid=tuple(app.avoid))
+            demand = UnitDemand(0, 1, priority=app.master.priority, preferences=app.preferences, avoid=tuple(app.avoid))
             context.apply(context.scheduler.register(app.name, (demand,), now_ns), now_ns)
 
     def _has_master(self, app: AppState, attempt: int, machine: int, now_ns: int) -> None:
@@ -313,6 +313,8 @@ class Applications:
         place = context.machines[app.machine].name
         context.emit(AppMasterEnded(name, place, attempt, reason))
         app.ended_attempt = attempt
+        if app.record.kind == "service":
+            app.preferences = self._prefer_elsewhere(context.machines[app.machine])
         app.failures += 1
         if reason in ("launch-failed", UNRESPONSIVE):
             app.avoid[place] = None
@@ -322,8 +324,6 @@ class Applications:
                 del app.avoid[next(iter(app.avoid))]
         if app.record.kind == "job" and app.failures >= context.config.application_master.attempts:
             self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)
-        elif app.record.kind == "service":
-            self.want_master(app, now_ns, self._prefer_elsewhere(context.machines[app.machine]))
         else:
             self.want_master(app, now_ns)
 

@@ -16,7 +16,7 @@ from feitian_sim.fuxi.facts import UnitsGranted, UnitsRecalled, UnitsRevoked
 from feitian_sim.fuxi.master.effects import Effect, Emit, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord
 from feitian_sim.fuxi.master.outbox import AllowBox, GrantBox
-from feitian_sim.fuxi.messages import EndApp, UnitDemand
+from feitian_sim.fuxi.messages import EndApp, Preference, UnitDemand
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
@@ -73,6 +73,8 @@ class AppState:
     #: How many of its masters have ended, and the machines on which one could not be started or did not answer.
     failures: int = 0
     avoid: dict[str, None] = field(default_factory=dict)
+    #: Where its next master should run, if there is room.
+    preferences: tuple[Preference, ...] = ()
     #: The resources and the priority of its master; those of its workers by unit.
     master: UnitState = field(default_factory=lambda: UnitState((), 0))
     units: dict[int, UnitState] = field(default_factory=dict)

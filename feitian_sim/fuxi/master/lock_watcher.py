@@ -11,7 +11,6 @@ Safety does not depend on this watch. A needless successor only waits for the lo
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 
 from feitian_sim.fuxi.master.effects import WatchLock
 from feitian_sim.fuxi.service.table_file import lock_folder, parse_attempts
@@ -48,31 +47,46 @@ class LockWatcher:
 
     def start(self) -> None:
         """Read the lock's directory, and watch it."""
-        self._read(watch=True)
+        self._watch()
         if not self._is_expected:
             self._owner.call_later(self._order.grace_ns, self._end_grace)
 
+    @property
+    def _is_active(self) -> bool:
+        return self._owner.alive and self._is_current()
+
+    def _has_file(self, answer: Answer) -> bool:
+        return answer.ok and self._order.attempt in parse_attempts(answer)
+
     def _end_grace(self) -> None:
-        self._is_expected = True
-        self._read(watch=False)
-
-    def _changed(self, _: Fired) -> None:
-        self._read(watch=True)
-
-    def _read(self, watch: bool) -> None:
-        if not self._owner.alive or not self._is_current():
-            return
-        # Answers can overtake each other. Only a linearizable read that starts once the file is expected shows its loss.
-        answered = partial(self._answered, watch, self._is_expected)
-        folder = lock_folder(self._order.app)
-        self._client.read("values", folder, answered, fresh=True, watch=self._changed if watch else None)
-
-    def _answered(self, watch: bool, was_expected: bool, answer: Answer) -> None:
-        if not self._owner.alive or not self._is_current():
-            return
-        if not answer.ok and answer.error != "no-node":
-            self._owner.call_later(self._retry_ns, self._read, watch)
-        elif answer.ok and self._order.attempt in parse_attempts(answer):
+        if not self._is_expected:
             self._is_expected = True
-        elif was_expected:
+            self._confirm()
+
+    def _watch(self, _: Fired | None = None) -> None:
+        if self._is_active:
+            self._client.read("values", lock_folder(self._order.app), self._watched, watch=self._watch)
+
+    def _watched(self, answer: Answer) -> None:
+        if _has_failed(answer):
+            self._owner.call_later(self._retry_ns, self._watch)
+        elif self._has_file(answer):
+            self._is_expected = True
+        elif self._is_expected:
+            self._confirm()
+
+    def _confirm(self) -> None:
+        """Check the file's absence with a linearizable read, since a watched read may show an earlier state."""
+        if self._is_active:
+            self._client.read("values", lock_folder(self._order.app), self._confirmed, fresh=True)
+
+    def _confirmed(self, answer: Answer) -> None:
+        if _has_failed(answer):
+            self._owner.call_later(self._retry_ns, self._confirm)
+        elif self._is_active and not self._has_file(answer):
             self._on_missing()
+
+
+def _has_failed(answer: Answer) -> bool:
+    """Return whether a read says nothing about the lock. A missing directory shows that the lock has no files."""
+    return not answer.ok and answer.error != "no-node"

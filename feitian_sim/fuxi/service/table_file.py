@@ -3,8 +3,8 @@
 A ServiceMaster whose session has expired, or whose write finds another version, has been replaced or must assume so. Its
 process ends and a new one starts, so unanswered requests to Nuwa need no follow-up.
 
-Each file in the lock's directory contains the attempt number of its ServiceMaster. The holder of the lock ends when a later
-attempt waits for the lock: the FuxiMaster has replaced the holder, but may have no Tubo through which to stop it.
+Each file in the lock's directory contains the attempt number of its ServiceMaster. The holder of the lock ends when a
+later attempt waits for the lock: the FuxiMaster has replaced the holder, but may have no Tubo through which to stop it.
 """
 
 from __future__ import annotations

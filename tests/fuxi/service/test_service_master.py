@@ -315,6 +315,32 @@ def test_a_new_master_does_not_look_again_and_again_while_it_waits_for_the_machi
         assert core.next_check_ns() > now_ns
 
 
+def test_a_worker_of_a_lost_machine_keeps_its_partitions_until_it_confirms_its_dismissal() -> None:
+    world = World()
+    first, *_ = world.start()
+    earlier = world.holds(first)
+    world.deaf[first] = None
+    world.core.lost(M[0], world.now_ns)
+    (dismissal,) = [order for order in world.act() if order.worker == first]
+    assert dismissal.rows == ()
+    unconfirmed = [
+        # A Hold in flight could still make it load partitions.
+        replace(earlier, has=()),
+        # It is still unloading.
+        replace(earlier, number=dismissal.number),
+        Holds(earlier.attempt - 1, dismissal.number, ()),
+    ]
+    for holds in unconfirmed:
+        world.core.partitions_reported(first, holds, world.now_ns)
+        world.act()
+        assert len(world.owners()[first]) == 2
+    world.core.hold_again(first, dismissal.number, world.now_ns)
+    del world.deaf[first]
+    assert dismissal in world.act()
+    assert first not in world.owners()
+    assert sum(len(partitions) for worker, partitions in world.owners().items() if worker) == 6
+
+
 def test_one_that_was_given_up_and_is_back_is_stopped() -> None:
     world = World()
     first, *_ = world.start()
