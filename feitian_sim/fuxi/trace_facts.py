@@ -152,6 +152,15 @@ class MachineEvicted(Fact):
     epoch: int
 
 
+@fact("fuxi.lock_watched", canonical=False, detail=True)
+class LockWatched(Fact):
+    """A FuxiMaster has started to watch the lock of a service. This attempt has ``grace_ns`` to request the lock."""
+
+    app: str
+    attempt: int
+    grace_ns: int
+
+
 @fact("fuxi.master_requested", canonical=False, detail=True)
 class MasterRequested(Fact):
     """A new master of an application is to be started."""

@@ -2,17 +2,37 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.resources import Name, name_of
+from feitian_sim.fuxi.service.messages import NEVER
+from feitian_sim.fuxi.service.table_file import lock_folder, session_name
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
     from feitian_sim.fuxi.job import facts as job_facts
     from feitian_sim.fuxi.loads import facts as loads_facts
     from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.nuwa import facts as nuwa_facts
+
+
+@dataclass(slots=True)
+class _LockRequest:
+    """What Nuwa has seen of one ServiceMaster."""
+
+    app: str
+    #: By when the master must have requested its service's lock.
+    due_ns: int = NEVER
+    session: int = 0
+    is_made_in_time: bool = False
+    has_expired: bool = False
+
+    def has_failed(self, now_ns: int) -> bool:
+        """Whether the master has been silent for a session timeout, so that it is not healthy although it runs."""
+        return self.has_expired or (now_ns >= self.due_ns and not self.is_made_in_time)
 
 
 class HealthyProcessesContinue(Invariant):
@@ -26,6 +46,8 @@ class HealthyProcessesContinue(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
+        #: For each application master, by the name that its session has if it is a ServiceMaster.
+        self._lock_requests: dict[str, _LockRequest] = {}
         self._over: dict[str, None] = {}
         #: Machines that a FuxiMaster has declared dead, and when.
         self._given_up: dict[str, int] = {}
@@ -143,6 +165,29 @@ class HealthyProcessesContinue(Invariant):
     def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self._disabled |= dict.fromkeys(fact.machines.split())
 
+    # The locks of services
+
+    @on("fuxi.lock_watched")
+    def _lock_watched(self, now_ns: int, fact: trace_facts.LockWatched) -> None:
+        if request := self._lock_requests.get(session_name(fact.app, fact.attempt)):
+            request.due_ns = min(request.due_ns, now_ns + fact.grace_ns)
+
+    @on("nuwa.session_opened")
+    def _session_opened(self, now_ns: int, fact: nuwa_facts.SessionOpened) -> None:
+        if request := self._lock_requests.get(fact.owner):
+            request.session = fact.session
+
+    @on("nuwa.operation")
+    def _operation_ended(self, now_ns: int, fact: nuwa_facts.Operation) -> None:
+        request = self._lock_requests.get(fact.owner)
+        if request and fact.op == "create" and not fact.error and now_ns < request.due_ns:
+            request.is_made_in_time |= fact.path.startswith(f"{lock_folder(request.app)}candidate-")
+
+    @on("nuwa.session_expired")
+    def _session_expired(self, now_ns: int, fact: nuwa_facts.SessionExpired) -> None:
+        for request in self._lock_requests.values():
+            request.has_expired |= request.session == fact.session
+
     # Work
 
     @on("fuxi.work_started")
@@ -166,12 +211,15 @@ class HealthyProcessesContinue(Invariant):
         self._started_ns[name_of(fact)] = now_ns if fact.machine in self._known else -1
         if fact.unit == 0:
             self._alive.setdefault(fact.app, {})[name_of(fact)] = None
+            self._lock_requests[session_name(fact.app, fact.worker)] = _LockRequest(fact.app)
 
     @on("fuxi.master_requested")
     def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         """Flag an application master as duplicated if the FuxiMaster starts another while knowing it is alive."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
+            if self._lock_requests[session_name(fact.app, name[3])].has_failed(now_ns):
+                continue
             if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:
                 self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
 

@@ -272,9 +272,7 @@ class Applications:
                 place = context.machines[app.machine].name
                 context.emit(AppStarted(app.name, place, app.attempt, now_ns - app.since_ns))
             if app.record.kind == "service":
-                # A master whose start this FuxiMaster has not seen has had its time to request the lock.
-                grace_ns = context.config.services.session if app.state == "starting" else 0
-                context.do(WatchLock(app.name, app.attempt, grace_ns))
+                context.do(WatchLock(app.name, app.attempt, grace_ns=context.config.services.session))
             app.state, app.address = "running", address
 
     def is_running(self, name: str, attempt: int) -> bool:

@@ -33,7 +33,7 @@ from feitian_sim.fuxi.messages import (
     Stop,
     Submit,
 )
-from feitian_sim.fuxi.trace_facts import GroupCharged
+from feitian_sim.fuxi.trace_facts import GroupCharged, LockWatched
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Fact, Owner, Simulation, Timer, Unfinished
@@ -309,6 +309,7 @@ class LeaderTerm:
             self._step_down()
 
     def _watch_lock(self, order: WatchLock) -> None:
+        self._sim.trace(LockWatched, order.app, order.attempt, order.grace_ns)
         LockWatcher(
             self._owner,
             self._nuwa,

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from feitian_sim.fuxi.master.effects import WatchLock
-from feitian_sim.fuxi.service.table_file import lock_folder, parse_attempts
+from feitian_sim.fuxi.service.table_file import lock_folder, parse_attempts, parse_last_holder
 from feitian_sim.kernel import Owner
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.messages import Fired
@@ -42,14 +42,13 @@ class LockWatcher:
         self._retry_ns = retry_ns
         self._is_current = is_current
         self._on_missing = on_missing
-        # Whether the file must exist by now: it has been seen, or the time for its creation is over.
-        self._is_expected = not order.grace_ns
+        # Whether the file must exist by now: it is known to have existed, or the time for its creation is over.
+        self._is_expected = False
 
     def start(self) -> None:
         """Read the lock's directory, and watch it."""
         self._watch()
-        if not self._is_expected:
-            self._owner.call_later(self._order.grace_ns, self._end_grace)
+        self._owner.call_later(self._order.grace_ns, self._end_grace)
 
     @property
     def _is_active(self) -> bool:
@@ -72,7 +71,7 @@ class LockWatcher:
             self._owner.call_later(self._retry_ns, self._watch)
         elif self._has_file(answer):
             self._is_expected = True
-        elif self._is_expected:
+        elif self._is_expected or (answer.ok and parse_last_holder(answer) == self._order.attempt):
             self._confirm()
 
     def _confirm(self) -> None:

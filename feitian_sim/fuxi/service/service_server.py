@@ -26,7 +26,7 @@ from feitian_sim.fuxi.service.service_calls import ServiceCalls
 from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.service.table import Partition, Table, new_table
-from feitian_sim.fuxi.service.table_file import TableFile
+from feitian_sim.fuxi.service.table_file import TableFile, session_name
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkerSpec
 from feitian_sim.kuafu import IncomingCall
@@ -55,7 +55,7 @@ class ServiceServer(AppMasterServer):
         plans: list[object] = [*self._plans]
         self._pins_paths = {role: plan.pins_path for role, plan in enumerate(plans) if isinstance(plan, PinsWorkers)}
         self._pins: dict[int, Pins] = {}
-        self._nuwa = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
+        self._nuwa = host.nuwa(session_name(self._app, self._attempt), timeout_ns=cell.config.session)
         self._file = TableFile(
             sim=self._sim,
             owner=self._owner,
@@ -71,7 +71,7 @@ class ServiceServer(AppMasterServer):
 
     def _pangu(self) -> PanguClient:
         assert self._host.pangu is not None, "a service with partitions is rejected in a cell without Pangu"
-        return self._host.pangu(f"fuxi.service.{self._app}.{self._attempt}")
+        return self._host.pangu(session_name(self._app, self._attempt))
 
     def _plan(self, role: int) -> ServePlan | WorkerProgram | None:
         """Return the serving plan for the role that serves partitions; for other roles, their program or None."""

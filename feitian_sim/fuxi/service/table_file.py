@@ -5,6 +5,7 @@ process ends and a new one starts, so unanswered requests to Nuwa need no follow
 
 Each file in the lock's directory contains the attempt number of its ServiceMaster. The holder of the lock ends when a
 later attempt waits for the lock: the FuxiMaster has replaced the holder, but may have no Tubo through which to stop it.
+One persistent file in that directory names the last holder, so that a new FuxiMaster knows who has lost the lock.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from feitian_sim.fuxi.service.table import Table, decoded
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.lock import Lock
 from feitian_sim.nuwa.messages import Fired
@@ -20,6 +21,8 @@ from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 
 FOLDER = "/fuxi/services/"
+#: The name of the file with the last holder's attempt. It sorts before the candidates' files, so the lock ignores it.
+_LAST_HOLDER = "attempt"
 
 
 def table_path(app: str) -> str:
@@ -32,9 +35,19 @@ def lock_folder(app: str) -> str:
     return f"{FOLDER}{app}/master/"
 
 
+def session_name(app: str, attempt: int) -> str:
+    """The name of a ServiceMaster as a client of Nuwa and Pangu."""
+    return f"fuxi.service.{app}.{attempt}"
+
+
+def parse_last_holder(answer: Answer) -> int:
+    """Return the last attempt that has held a service's lock, or 0, from a ``values`` read of the lock's directory."""
+    return next((int(value) for name, value in answer.value if name == _LAST_HOLDER), 0)
+
+
 def parse_attempts(answer: Answer) -> list[int]:
     """Return the attempts that hold a service's lock or wait for it, from a ``values`` read of the lock's directory."""
-    return [int(value) for _, value in answer.value]
+    return [int(value) for name, value in answer.value if name != _LAST_HOLDER]
 
 
 class TableFile:
@@ -84,8 +97,19 @@ class TableFile:
             self._client.create(self._folders[number], b"", lambda _: self._make_folder(number + 1))
 
     def _held(self, _: int) -> None:
+        self._record_holder()
         self._watch_successors()
         self._then()
+
+    def _record_holder(self) -> None:
+        path = lock_folder(self._app) + _LAST_HOLDER
+        value = str(self._attempt).encode()
+
+        def created(answer: Answer) -> None:
+            if answer.error == "exists":
+                self._client.put(path, value, noop)
+
+        self._client.create(path, value, created)
 
     def _watch_successors(self, _: Fired | None = None) -> None:
         self._client.read("values", lock_folder(self._app), self._check_successors, watch=self._watch_successors)

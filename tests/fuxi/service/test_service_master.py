@@ -197,6 +197,7 @@ def test_a_worker_that_is_certainly_gone_loses_its_partitions_at_once_and_a_lost
     assert first not in world.owners()
     assert all(row.token > 6 for row in world.file.partitions if row.number in mine)
     theirs = world.owners()[second]
+    world.deaf[second] = None
     world.core.lost(M[1], world.now_ns)
     world.act()
     world.later(CONFIG.wait_ns // SECOND, third)
@@ -290,6 +291,7 @@ def test_a_service_master_that_dies_while_it_moves_leaves_each_partition_with_on
 def test_what_a_new_master_does_not_find_is_given_out_after_a_lease_and_the_margin() -> None:
     world = World()
     first, second, third = world.start()
+    world.deaf[first] = None
     world.core = core = world.new_master(2)
     core.restore({}, world.now_ns)
     core.adopt(M[1], [WorkerState(second, 1, ("serve", second))], world.now_ns)
