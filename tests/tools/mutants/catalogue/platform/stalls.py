@@ -52,7 +52,7 @@ MUTANTS = (
     _m(302, "a worker renews its lease only when it has expired", "RN1 FX7L FX7r", "services",
        PartitionServer._renew, "self._plan.cell.config.renew_every", "self._plan.cell.config.lease * 11 // 10"),
     _m(303, "the master of an application is not started again when its machine is lost", "FX7L FX7n FX7r FX11", "services",
-       Applications.master_ended, "    else:", '    elif reason != "machine-lost":'),
+       Applications.master_ended, "    else:", '    elif reason not in ("machine-lost", "lock-lost"):'),
     _m(304, "a job waits for ever for the workers of a lost machine", "FX11", "fuxi",
        JobMaster.lost, "in self.pool.on(machine):", "in ():"),
     _m(305, "a disabled machine is never tried again", "FX10L", "disabled",
