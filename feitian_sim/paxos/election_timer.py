@@ -66,6 +66,22 @@ class ElectionTimer(Component):
         self.timeout_ns = require_integer(self, "choose_timeout_ns", self.choose_timeout_ns(uniform), minimum=1)
         self.due_ns = now_ns + self.timeout_ns
 
+    def start_without_leader(self, uniform: float, now_ns: int) -> None:
+        """Start the timer of a member that has just booted, and knows no leader.
+
+        The member waits only for its lease and a heartbeat, not for a whole timeout: the others may need its vote, which
+        it denies until the lease ends. That needs the pre-vote, without which a campaign would depose a working leader.
+        """
+        self.draw(uniform, now_ns)
+        config = self._config
+        if config.pre_vote:
+            self.due_ns = min(self.due_ns, now_ns + max(config.lease, config.heartbeat) + self._delay_ns)
+
+    @property
+    def _delay_ns(self) -> int:
+        """The part of the timeout that follows the detection of a lost leader, and differs by member."""
+        return max(0, self.timeout_ns - self._config.election_timeout)
+
     def record_contact(self, at_ns: int) -> None:
         """Renew the follower's lease and restart the timer, on a message from the leader at ``at_ns``.
 
@@ -87,7 +103,8 @@ class ElectionTimer(Component):
     def release(self, now_ns: int) -> None:
         """Release the lease and shorten the timer after the leader resigns or exits.
 
-        The member with the shortest timeout then starts the next election.
+        The member with the shortest timeout then starts the next election. A member that has just restarted waits until
+        it may vote.
         """
         self.follower_lease.released(now_ns)
-        self.due_ns = now_ns + max(0, self.timeout_ns - self._config.election_timeout)
+        self.due_ns = max(now_ns + self._delay_ns, self.follower_lease.bound_until_ns)

@@ -103,7 +103,10 @@ class Replica:
         ``uniform`` in (0, 1) determines the first election timeout.
         """
         assert self._context.written <= 1, "started twice"
-        self._role.timer.draw(uniform, now_ns)
+        if self._role.leader is None:
+            self._role.timer.start_without_leader(uniform, now_ns)
+        else:
+            self._role.timer.draw(uniform, now_ns)
         self._learner.replay()
         if self._role.leadership is not None:
             self._context.out.append(Elected(self._role.leadership.ballot))

@@ -47,6 +47,43 @@ def test_the_exit_of_a_follower_causes_no_election():
     assert metrics["replog.elections_count"] == 0
 
 
+@pytest.mark.slow
+def test_zookeeper_serves_writes_through_a_rolling_restart():
+    restart = "faults=[{kind: operator-rolling-restart, at: 3s, down: 20s, pause: 5s, target: {role: nuwa.server}}]"
+    writes = "load=[{kind: nuwa, ratios: {put: 1}, arrival: {kind: poisson, rate: 10/s}, sessions: 6}]"
+    metrics = measure("zookeeper", "duration=80s", restart, "faults[0].target.mode=all", writes)
+    assert 0.4 < metrics["replog.leaderless_s.max"] < 0.51
+    assert metrics["nuwa.write_pause_s"] < 1.5
+    assert metrics["nuwa.sessions_expired_count"] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize(
+    ("preset", "pause", "max_leaderless_s"),
+    [
+        # An election takes up to 0.5 s. A restarted server votes after 1.2 s, and campaigns up to 0.5 s later.
+        ("zookeeper", "1s", 0.5),
+        ("zookeeper", "500ms", 1.2),
+        ("zookeeper", "0s", 1.7),
+        # The election timeout and its spread.
+        ("etcd", "1s", 2),
+        ("etcd", "0s", 2),
+    ],
+)
+def test_a_rolling_restart_costs_no_further_election_timeout(preset: str, pause: str, max_leaderless_s: float, seed: int):
+    target = "target: {role: nuwa.server, mode: all}"
+    restart = f"faults=[{{kind: operator-rolling-restart, at: 3s, down: 5s, pause: {pause}, {target}}}]"
+    metrics = measure(preset, "duration=35s", "nuwa.log.nvram=true", f"seed={seed}", restart)
+    assert metrics["replog.leaderless_s.max"] < max_leaderless_s + 0.01
+
+
+def test_a_restarted_server_votes_only_after_a_lease():
+    kill_all = "faults=[{kind: process-kill, at: 3s, restart_after: 1s, target: {role: nuwa.server, mode: all}}]"
+    # The restart, the lease of 1.2 s, and the delay and the spread of the preset.
+    assert 2.6 < measure("zookeeper", kill_all)["replog.leaderless_s.max"] < 2.71
+
+
 def measure_silent_session(silent_at: str, *settings: str) -> dict[str, float]:
     """A client renews a session of 6 s every 2 s until ``silent_at``. The leader is killed at 3 s."""
     client = "load=[{kind: nuwa, ratios: {get: 1}, clients: 1, files: 1, limit: 1, session: 6s}]"

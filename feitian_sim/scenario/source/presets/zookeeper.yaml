@@ -4,14 +4,17 @@
 #
 # Not reproduced: Zab's messages, observers, the snapshot that a new leader writes, the
 # rare election that fails and waits for initLimit, and the rounding of a session's expiry
-# up to the next tick. Unlike in ZooKeeper, a server does not vote for one election
-# timeout after its restart.
+# up to the next tick. Unlike in ZooKeeper, a server does not vote for one lease
+# after its restart.
 nuwa:
   # The smallest ensemble that survives a failure.
   servers: 3
   log:
     # Half of tickTime, which is 2 s.
     heartbeat: 1s
+    # ZooKeeper has no leases, so this one only spans the time between two heartbeats, in
+    # which a follower must ignore other candidates: change both keys together.
+    lease: 1200ms
     # syncLimit (5) times tickTime.
     election_timeout: 10s
     # A follower looks for a new leader as soon as its connection closes.
