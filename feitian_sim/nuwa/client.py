@@ -9,6 +9,11 @@ starts that order from the beginning, so an election parts the clients that earl
 its watches at the new server, and sends its unanswered operations again with the same numbers, so that nothing is
 executed twice. The client knows until when its session is certainly valid (``lease_until_ns``). Callbacks report when
 the session is *suspended* (the connection is lost) and when it is over.
+
+A session that is over for its client may still exist in Nuwa, where a new leader restarts its timeout. Its ephemeral
+files would then block the process's next session. So after the callbacks, in which the process steps down, the client
+closes the session, and retries until Nuwa answers or the process dies. Only this client can do that: Nuwa accepts the
+request only from the identity that opened the session, and the process's next client may have another identity.
 """
 
 from __future__ import annotations
@@ -215,12 +220,30 @@ class NuwaClient:
 
     def close(self) -> None:
         """End the session."""
-        self._elision.end(self)
-        if not self.is_over and self.session:
-            self._endpoint.call(
-                self._addresses[self.server], Close(self.session), self._config.request_deadline, noop, noop
-            )
         self._end_session("closed")
+
+    def _try_close(self) -> None:
+        deadline_ns = self._config.request_deadline
+        self._endpoint.call(
+            self._addresses[self.server], Close(self.session), deadline_ns, self._closed, self._not_closed
+        )
+
+    def _closed(self, reply: Reply) -> None:
+        if reply.answer.error in ("no-leader", "detached"):
+            self._not_closed(None)
+        else:
+            self._retire()
+
+    def _not_closed(self, error: CallError | None) -> None:
+        if error is not None and error.kind == "denied" and error.text not in _PASSING_DENIALS:
+            self._retire()
+            return
+        self.server = self._next_server()
+        self._owner.call_later(self._config.retry, self._try_close)
+
+    def _retire(self) -> None:
+        """Stop renewing the endpoint's capabilities, because the client makes no more calls."""
+        self._endpoint.is_retired = True
 
     @property
     def lease_until_ns(self) -> int:
@@ -422,7 +445,6 @@ class NuwaClient:
         self.is_connected = False
         self._elision.client_gone(self)
         self.stop_pinging()
-        self._endpoint.is_retired = True
         self._sim.emit(SessionLost(self.name, self.session, reason))
         self._delivery.release()
         unfinished = [*self._unanswered.values(), *self._parked]
@@ -432,6 +454,11 @@ class NuwaClient:
             callback()
         for operation in unfinished:
             self._finish(operation, failed(self._seen_zxid, "session-expired"))
+        if self.session and self._owner.alive:
+            # Also after the answer "expired": that leader may fail before its decision is committed.
+            self._try_close()
+        else:
+            self._retire()
 
     # Operations
 

@@ -15,7 +15,11 @@ class SessionOpened(Fact):
 
 @fact("nuwa.session_lost")
 class SessionLost(Fact):
-    """A client was notified, or has concluded, that its session is over."""
+    """A client's session is over for that client. It is emitted at most once for each session.
+
+    ``reason``: "closed" if the process ended the session by choice, "expired" if Nuwa reported its end, or "out of
+    touch" if the client gave it up after the session timeout. Closing the session afterwards does not change the reason.
+    """
 
     owner: str
     session: int

@@ -196,7 +196,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.sessions_expired_count",
         "",
-        "Sessions that the leader declared expired.",
+        "Sessions that the leader declared expired. A session that its client gave up and then closed does not count.",
         count("nuwa.session_expired"),
         label="expired Nuwa sessions",
         category="failure",

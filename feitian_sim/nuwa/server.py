@@ -66,6 +66,17 @@ class AttachedClient:
     events: int = 0
 
 
+def _identify(command: Command | OpenSession | EndSession) -> object:
+    """Return a key that is equal for all attempts of one client request, and for no other request."""
+    match command:
+        case Command():
+            return command.session, command.sequence
+        case OpenSession():
+            return command.nonce
+        case EndSession():
+            return command.session
+
+
 class NuwaServer:
     """One Nuwa server. The object persists across process restarts."""
 
@@ -610,20 +621,21 @@ class NuwaServer:
         Otherwise retries would fill the log faster than it is written, and delay every later command.
         """
         assert self.log is not None
-        if not isinstance(command, EndSession):
-            identity = (command.session, command.sequence) if isinstance(command, Command) else command.nonce
-            key, proposed = (self.log.epoch, identity), self._proposed
-            proposed.setdefault(key, []).append(done)
-            if len(proposed[key]) > 1:
-                return
+        key = (self.log.epoch, _identify(command))
+        proposed = self._proposed
+        proposed.setdefault(key, []).append(done)
+        if len(proposed[key]) > 1:
+            return
 
-            def answer_all(answer: Answer) -> None:
-                for waiter in proposed.pop(key):
-                    waiter(answer)
+        def answer_all(answer: Answer) -> None:
+            for waiter in proposed.pop(key):
+                waiter(answer)
 
-            done = answer_all
-        on_result = partial(self._apply_thread.submit, done) if self._apply_thread else done
-        self.log.propose(command, command.size_bytes, on_result, lambda _: done(failed(self.state.zxid, "no-leader")))
+        def fail_all(_: object) -> None:
+            answer_all(failed(self.state.zxid, "no-leader"))
+
+        on_result = partial(self._apply_thread.submit, answer_all) if self._apply_thread else answer_all
+        self.log.propose(command, command.size_bytes, on_result, fail_all)
 
     def _query_leader(self, message: object, call: IncomingCall, done: Callable[[Answer], object]) -> None:
         leader = self.log.leader if self.log is not None else None

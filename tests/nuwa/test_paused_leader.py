@@ -47,7 +47,12 @@ def test_the_only_server_expires_a_session_only_after_its_client_gave_it_up(seco
     pause_leader(harness, seconds)
     harness.run(4)
     # The last ping was 0.9 s before the pause, and the session lasts 3 s.
-    assert facts == ([SessionLost, SessionExpired] if seconds > 2.1 else [])
+    if seconds > 2.1:
+        # The client's request to close the session may precede its expiry.
+        assert facts in ([SessionLost], [SessionLost, SessionExpired])
+        assert client.session not in harness.cell.most_advanced.state.sessions
+    else:
+        assert not facts
     assert client.is_over == (seconds > 2.1)
 
 

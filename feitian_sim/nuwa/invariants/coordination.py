@@ -378,6 +378,8 @@ class SessionsEndLate(Invariant):
         self._timeouts: dict[int, int] = {}
         self._contact_ns: dict[int, int] = {}
         self._over: dict[int, None] = {}
+        # Sessions that are over for their clients: only these may be closed.
+        self._lost: set[int] = set()
         # The fastest rate of any clock, and how far clocks have jumped: the leader may have used that clock.
         self._rate_ppb = _TRUE_RATE_PPB
         self._jumped_ns = 0
@@ -396,6 +398,10 @@ class SessionsEndLate(Invariant):
     def _on_started(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
+    @on("nuwa.session_lost")
+    def _on_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
+        self._lost.add(fact.session)
+
     @on("nuwa.session_expired")
     def _declared(self, now_ns: int, fact: facts.SessionExpired) -> None:
         timeout_ns = self._timeouts.get(fact.session)
@@ -410,10 +416,13 @@ class SessionsEndLate(Invariant):
     @on("nuwa.applied")
     def _ended(self, now_ns: int, fact: facts.CommandApplied) -> None:
         # Only the first server that applies the command counts.
-        if fact.op != "end" or fact.value != "expired" or fact.error or fact.session in self._over:
+        if fact.op != "end" or fact.error or fact.session in self._over:
             return
         self._over[fact.session] = None
-        self._check_contact(now_ns, fact.session, "ended")
+        if fact.value == "expired":
+            self._check_contact(now_ns, fact.session, "ended")
+        elif fact.session not in self._lost:
+            self.violate(now_ns, f"session {fact.session} was closed although its client had not given it up")
 
     def _check_contact(self, now_ns: int, session: int, event: str) -> None:
         """Check that no leader has confirmed the session to its client within the timeout."""
