@@ -68,6 +68,12 @@ def _expires_after_an_election(run: MeasuredRun) -> bool:
     return has_both and bool(_list_session_timeouts_s(run))
 
 
+def _loses_sessions_in_an_election(run: MeasuredRun) -> bool:
+    # A session that its client gives up is then closed, and may never expire.
+    has_given_up = "out of touch" in run.tables.columns("nuwa.session_lost").get("reason", ())
+    return _expires_after_an_election(run) or (has_given_up and run.value("replog.elections_count") > 0)
+
+
 def _outlasts_a_session(run: MeasuredRun) -> bool:
     # The last heartbeat is up to a third of the timeout old when an outage starts.
     pause_s = max(run.value("nuwa.write_pause_s"), run.value("nuwa.read_pause_s"))
@@ -79,7 +85,7 @@ LIMITATIONS = (
         "lease-outage",
         _EXPIRIES,
         "sessions expire sooner than in etcd: Nuwa's clients give them up during a long outage",
-        lambda run: _expires_after_an_election(run) and _outlasts_a_session(run),
+        lambda run: _loses_sessions_in_an_election(run) and _outlasts_a_session(run),
         factor=10,
     ),
     Limitation(
