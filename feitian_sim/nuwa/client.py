@@ -135,6 +135,8 @@ class NuwaClient:
         self.on_session_end: list[Callable[[], object]] = []
         self.on_suspended: list[Callable[[], object]] = []
         self.on_connected: list[Callable[[], object]] = []
+        #: Callbacks: the session is over, and the client has finished closing it.
+        self.on_closed: list[Callable[[], object]] = []
         # Servers given up in a row. The client pauses after each round of the cell.
         self._attempts = 0
         # In this reconnection: the first server that had no leader, and whether the client has tried it a second time.
@@ -222,6 +224,10 @@ class NuwaClient:
         """End the session."""
         self._end_session("closed")
 
+    def give_up(self) -> None:
+        """End a session that is no longer certainly valid. Unlike after :meth:`close`, it is reported as lost."""
+        self._end_session("out of touch")
+
     def _try_close(self) -> None:
         deadline_ns = self._config.request_deadline
         self._endpoint.call(
@@ -242,8 +248,10 @@ class NuwaClient:
         self._owner.call_later(self._config.retry, self._try_close)
 
     def _retire(self) -> None:
-        """Stop renewing the endpoint's capabilities, because the client makes no more calls."""
+        """Finish closing. The client makes no more calls, so the endpoint's capabilities are no longer renewed."""
         self._endpoint.is_retired = True
+        for callback in self.on_closed:
+            callback()
 
     @property
     def lease_until_ns(self) -> int:
@@ -328,7 +336,7 @@ class NuwaClient:
         if self._clock.monotonic_ns - self._contact_ns < self.timeout_ns:
             self._arm_expiry()
         else:
-            self._end_session("out of touch")
+            self.give_up()
 
     def stop_pinging(self) -> None:
         """Cancel the ping and expiry timers, because pings are no longer simulated."""

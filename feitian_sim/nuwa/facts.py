@@ -18,7 +18,7 @@ class SessionLost(Fact):
     """A client's session is over for that client. It is emitted at most once for each session.
 
     ``reason``: "closed" if the process ended the session by choice, "expired" if Nuwa reported its end, or "out of
-    touch" if the client gave it up after the session timeout. Closing the session afterwards does not change the reason.
+    touch" if the client gave it up because Nuwa was silent. Closing the session afterwards does not change the reason.
     """
 
     owner: str

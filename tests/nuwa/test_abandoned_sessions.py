@@ -29,6 +29,19 @@ faults: [{kind: process-pause, at: 30s, duration: 8s, target: {role: nuwa.server
 """
 
 
+OBJECTS = """\
+name: workers-keep-their-leases
+duration: 30s
+cluster: {racks: 3, machines_per_rack: 2, machine: {disks: 1, disk: ssd-1tb}}
+pangu: {}
+fuxi: {}
+ots: {}
+oss: {}
+load: [{kind: objects, arrival: {kind: poisson, rate: 10/s}}]
+faults: [{kind: process-pause, at: 6s, duration: 12s, target: {role: nuwa.server, mode: all}}]
+"""
+
+
 def kill_nuwa(harness: Harness) -> None:
     for daemon in harness.cell.daemons:
         daemon.kill()
@@ -124,8 +137,24 @@ def test_all_systems_elect_their_leaders_as_soon_as_nuwa_is_back(elide: bool) ->
     platform = build(load_text(DATABASE, overrides=[f"nuwa.elide={elide}"]))
     elected_s: dict[str, float] = {}
     platform.sim.facts.subscribe(Elected, lambda now_ns, fact: elected_s.update({fact.path: now_ns / SECOND}))
+    reasons: set[str] = set()
+    platform.sim.facts.subscribe(SessionLost, lambda _, fact: reasons.add(fact.reason))
     metrics = platform.run().metrics
+    assert reasons == {"out of touch"}
     for path in ("/pangu/masters/", "/fuxi/masters/", "/ecs/masters/", "/zhongkui/servers/", "/rds/orders/primary/"):
         assert 38 < elected_s[path] < 38.5, path
+    # The ServiceMaster closes its session and exits, and then its successor starts.
+    assert 38 < elected_s["/fuxi/services/ecs-hosts/master/"] < 39.5
+    assert metrics["nuwa.sessions_expired_count"] == 0
     # The primary's lease ends at 35.3 s.
     assert metrics["rds.longest_commit_pause_s"] < 3.5
+
+
+@pytest.mark.slow
+def test_a_service_master_is_back_before_the_leases_of_its_workers_end() -> None:
+    """The leases last 15 s from about 9 s. A successor that waits for the old session has the lock only at 24 s."""
+    platform = build(load_text(OBJECTS))
+    elected_s: list[float] = []
+    platform.sim.facts.subscribe(Elected, lambda now_ns, _: elected_s.append(now_ns / SECOND))
+    assert platform.run().metrics["oss.latency_s.max"] < 0.1
+    assert max(elected_s) < 19.5

@@ -41,6 +41,9 @@ class ApplicationHost:
     #: Makes a client of Nuwa for this process, from a name and the session's ``timeout_ns``. The kind opens the
     #: session.
     nuwa: Callable[..., NuwaClient]
+    #: Kills ``owner`` at once, but ends the process only when it has closed the session of this client. A successor then
+    #: need not wait for that session to expire.
+    step_down: Callable[[NuwaClient], None]
     #: A client of Pangu on this machine that dies with the process; None in a cell without Pangu.
     pangu: Callable[[str], PanguClient] | None
     config: FuxiConfig

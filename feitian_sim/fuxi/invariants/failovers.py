@@ -28,11 +28,11 @@ class _LockRequest:
     due_ns: int = NEVER
     session: int = 0
     is_made_in_time: bool = False
-    has_expired: bool = False
+    is_session_over: bool = False
 
     def has_failed(self, now_ns: int) -> bool:
-        """Whether the master has been silent for a session timeout, so that it is not healthy although it runs."""
-        return self.has_expired or (now_ns >= self.due_ns and not self.is_made_in_time)
+        """Whether the master has stepped down, or was silent for a session timeout: it runs, but is not healthy."""
+        return self.is_session_over or (now_ns >= self.due_ns and not self.is_made_in_time)
 
 
 class HealthyProcessesContinue(Invariant):
@@ -183,10 +183,10 @@ class HealthyProcessesContinue(Invariant):
         if request and fact.op == "create" and not fact.error and now_ns < request.due_ns:
             request.is_made_in_time |= fact.path.startswith(f"{lock_folder(request.app)}candidate-")
 
-    @on("nuwa.session_expired")
-    def _session_expired(self, now_ns: int, fact: nuwa_facts.SessionExpired) -> None:
+    @on("nuwa.session_expired", "nuwa.session_lost")
+    def _session_ended(self, now_ns: int, fact: nuwa_facts.SessionExpired | nuwa_facts.SessionLost) -> None:
         for request in self._lock_requests.values():
-            request.has_expired |= request.session == fact.session
+            request.is_session_over |= request.session == fact.session
 
     # Work
 

@@ -62,12 +62,19 @@ class ServiceServer(AppMasterServer):
             app=self._app,
             attempt=self._attempt,
             client=self._nuwa,
-            replaced=self.kill,
+            replaced=self._step_down,
             retry_ns=host.config.retry,
         )
         host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
         self._clock.on_change(self._owner, self._clock_changed)
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
+
+    def _step_down(self) -> None:
+        """Stop acting as master for good, release the lock, and exit."""
+        # Answers from Nuwa may still arrive, and must find nothing to act on.
+        self.core = None
+        self._has_table = False
+        self._host.step_down(self._nuwa)
 
     def _pangu(self) -> PanguClient:
         assert self._host.pangu is not None, "a service with partitions is rejected in a cell without Pangu"
@@ -109,7 +116,7 @@ class ServiceServer(AppMasterServer):
             claimed = new_table(of.first_keys(), self._attempt)
         elif table.attempt > self._attempt:
             # This master has been replaced, and got the lock only because its successor has ended.
-            self.kill()
+            self._step_down()
             return
         else:
             claimed = Table(self._attempt, table.number + 1, table.last, table.token, table.partitions)

@@ -1,7 +1,7 @@
 """A service's lock and table in Nuwa: the lock holder reads the table and updates it by compare-and-set.
 
-A ServiceMaster whose session has expired, or whose write finds another version, has been replaced or must assume so. Its
-process ends and a new one starts, so unanswered requests to Nuwa need no follow-up.
+A ServiceMaster whose session has expired, or whose write finds another version, has been replaced or must assume so. It
+stops all work, closes its session and exits. A new process starts, so unanswered requests to Nuwa need no follow-up.
 
 Each file in the lock's directory contains the attempt number of its ServiceMaster. The holder of the lock ends when a
 later attempt waits for the lock: the FuxiMaster has replaced the holder, but may have no Tubo through which to stop it.

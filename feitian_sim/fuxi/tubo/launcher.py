@@ -22,6 +22,7 @@ from feitian_sim.fuxi.tubo.environment import TuboContext
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kernel.distributions import Constant, Distribution
+from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.runtime.packages.cache import PackageCache, Reason
 
 
@@ -135,6 +136,19 @@ class Launcher:
             self._sim.emit(ProcessEnded(self._machine.name, process.app.name, unit.number, process.number, reason))
 
 
+def _step_down(process: Owner, work: Owner, client: NuwaClient) -> None:
+    """See :attr:`ApplicationHost.step_down`."""
+    if not work.alive:
+        return
+    work.forget_death(process.kill)
+    work.kill()
+    client.on_closed.append(process.kill)
+    if client.is_connected:
+        client.close()
+    else:
+        client.give_up()
+
+
 class MasterLauncher:
     """LaunchHistory the application masters of one machine, each of which has a port of its own."""
 
@@ -146,8 +160,13 @@ class MasterLauncher:
 
     def start(self, process: LocalMaster) -> None:
         """Create an application master's endpoint and host, and start the code for its kind of application."""
-        parts, machine, owner = self._parts, self._machine, process.owner
-        assert owner is not None, process
+        parts = self._parts
+        machine = self._machine
+        whole = process.owner
+        assert whole is not None, process
+        # All work of the process but its sessions in Nuwa, which it may still have to close after it has stepped down.
+        owner = whole.part(whole.name)
+        owner.on_death(whole.kill)
         self._ports += 1
         credential = parts.identities.module(APPLICATION_ROLE, machine.name)
         endpoint = parts.kuafu.endpoint(owner, machine, FIRST_APPLICATION_PORT + self._ports, credential)
@@ -162,7 +181,8 @@ class MasterLauncher:
             machine=machine,
             start=process.start,
             directory=parts.directory(machine),
-            nuwa=partial(parts.nuwa, owner, machine),
+            nuwa=partial(parts.nuwa, whole, machine),
+            step_down=partial(_step_down, whole, owner),
             pangu=(lambda name: pangu(owner, machine, name)) if pangu is not None else None,
             config=parts.config,
         )
