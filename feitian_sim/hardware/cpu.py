@@ -92,6 +92,10 @@ class Cpu:
         own = self._queue.find_slowdown(owner) if self._queue.slow_owners else 1.0
         return self._queue.slow_factor * own
 
+    def is_slowed(self, owner: Owner | None) -> bool:
+        """Whether a fault slows the machine or ``owner`` down."""
+        return self._fault_factor != 1.0 or self._queue.find_slowdown(owner) != 1.0
+
     def delay(self, work_ns: int, owner: Owner | None, callback: Callable[..., object], *args: Any) -> None:
         """Call ``callback(*args)`` after work that takes no core, but follows the slowdowns of the machine and ``owner``.
 

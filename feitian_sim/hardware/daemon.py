@@ -242,6 +242,7 @@ class Daemon:
     def _change_speed(self, ratio: float) -> None:
         """Apply a new ``slow_factor``, which is ``ratio`` times the last one, to the running process."""
         self.machine.cpu.slow_down(self.owner, self._slow_factor)
+        self.machine.announce()
 
     def export(self, name: str, number: Callable[[], float]) -> None:
         """Export a gauge to monitoring: ``number()`` is called on each read, only while the daemon runs.

@@ -153,6 +153,7 @@ class Machine:
     @slow_factor.setter
     def slow_factor(self, factor: float) -> None:
         self.cpu.slow_factor = factor
+        self.announce()
 
     def host(self, daemon: Daemon) -> None:
         """Register ``daemon``, which then dies and boots with the machine. Registering twice does no harm."""

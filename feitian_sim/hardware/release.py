@@ -40,9 +40,14 @@ class Release:
         return self.mistreats_messages or bool(self.crashes_after_ns or self.memory_bytes)
 
     @property
+    def spoils_replies(self) -> bool:
+        """Whether this release delays, fails or corrupts replies."""
+        return bool(self.answer_ns or self.fails or self.damages)
+
+    @property
     def mistreats_messages(self) -> bool:
         """Whether this release delays, fails or corrupts replies, or cannot read some older versions' messages."""
-        return bool(self.answer_ns or self.fails or self.damages) or self.understands is not None
+        return self.spoils_replies or self.understands is not None
 
     def reads(self, other: Release) -> bool:
         """Whether its processes can read the messages of a process that runs ``other``."""

@@ -16,6 +16,7 @@ messages, arrive more than once.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.resources import open_meter
@@ -203,6 +204,16 @@ class ConnectionEnd:
             account.waiting = None
 
     def _send(self, envelope: Envelope) -> None:
+        if self.near.is_paused:
+            self.near.send_after_pause(partial(self._transmit_if_connected, envelope))
+        else:
+            self._transmit(envelope)
+
+    def _transmit_if_connected(self, envelope: Envelope) -> None:
+        if not self.connection.broken and self.connection.forgotten_by is not self:
+            self._transmit(envelope)
+
+    def _transmit(self, envelope: Envelope) -> None:
         kuafu = self._kuafu
         self.last_ns = now_ns = self._sim.now
         request = envelope if isinstance(envelope, Request) else envelope.request
@@ -274,6 +285,9 @@ class ConnectionEnd:
 
     def arrived(self, envelope: Envelope) -> None:
         """Deliver an envelope that the remote proxy has received, and update the credits."""
+        if self.far.is_paused:
+            self.far.deliver_after_pause(self.arrived, envelope)
+            return
         if not self.connection.plain and self._is_undelivered():
             return
         if type(envelope) is Response:
@@ -303,7 +317,9 @@ class ConnectionEnd:
     def _copied(self, envelope: Envelope) -> None:
         """Deliver a duplicate of a one-way message, without using flow-control credit."""
         assert isinstance(envelope, Request), envelope
-        if self.connection.plain or not self._is_undelivered():
+        if self.far.is_paused:
+            self.far.deliver_after_pause(self._copied, envelope)
+        elif self.connection.plain or not self._is_undelivered():
             self._kuafu.arrive(envelope)
 
     def _is_undelivered(self) -> bool:
@@ -333,12 +349,14 @@ class ConnectionEnd:
         """Return whether TCP would acknowledge a segment within ``silence_ns`` of its transmission.
 
         Segments are not simulated, so this is computed from the path. A crashed peer and an isolated one are alike.
+        Nothing advances while the proxy at either end is paused.
         """
         network = self._kuafu.network
         here = self.machine
         there = self.peer
         return (
             self.connection.plain
+            and not (self.near.is_paused or self.far.is_paused)
             and network.reachable(here, there)
             and network.reachable(there, here)
             and not network.clogged(here, there)

@@ -337,6 +337,36 @@ class Endpoint:
         if pending is not None:
             pending.stream = flow
 
+    def is_exchange_certain(self, address: str) -> bool:
+        """Whether a message to ``address`` and its answer would certainly arrive without delay.
+
+        Every elision of heartbeats depends on this; simulated code must not use it. Whatever makes the result false
+        calls the listeners of :meth:`DataCenter.on_change`, except the death of either process.
+        """
+        peer = self._kuafu.process_at(address)
+        return (
+            peer is not None
+            and not self._has_fault()
+            and not peer._has_fault()
+            and self.release.reads(peer.release)
+            and peer.release.reads(self.release)
+            and self._kuafu.is_path_healthy(self.machine, peer.machine)
+        )
+
+    def _has_fault(self) -> bool:
+        """Return whether a fault of this process or of its proxy may lose or delay its messages."""
+        kuafu = self._kuafu
+        cpu = self.machine.cpu
+        return (
+            self.owner.paused
+            or not self.proxy.is_relaying
+            or cpu.is_slowed(self.owner)
+            or cpu.is_slowed(self.proxy.owner)
+            or self.release.spoils_replies
+            or kuafu.intercepted.get(self.machine.name, 0) > 0
+            or any(daemon.hosts(self.owner) for daemon in kuafu.losing_replies)
+        )
+
     def is_separated_from(self, address: str) -> bool:
         """Whether nothing passes to or from the machine of ``address``. This is for elision, not for simulated code."""
         peer = self._kuafu.proxy_at(address).machine

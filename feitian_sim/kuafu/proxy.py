@@ -4,11 +4,15 @@ Without proxies (``kuafu.proxies: false``) each process has a :class:`Proxy` obj
 
 If a proxy crashes, all its connections close. The operating system informs the peers, and calls in progress on either
 side end with a reset. The machine's processes survive, and their ports are served again when the proxy is back.
+
+A paused proxy holds the messages in both directions, also those between processes of its machine, until it resumes. Its
+operating system keeps the connections open and accepts new ones. Bulk flows that have started continue.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine
@@ -19,6 +23,7 @@ from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.messages import RESET_BYTES
 
 if TYPE_CHECKING:
+    from feitian_sim.kuafu.call import Envelope
     from feitian_sim.kuafu.endpoint import Endpoint
     from feitian_sim.kuafu.rpc import Kuafu
 
@@ -32,8 +37,10 @@ class Proxy:
     """The proxy process of one machine. The object persists across restarts."""
 
     __slots__ = (
+        "_daemon_owner",
         "_kuafu",
         "_sessions",
+        "_unsent",
         "alive",
         "endpoints",
         "ends",
@@ -59,6 +66,10 @@ class Proxy:
         self.alive = False
         #: Its latest incarnation.
         self.owner: Owner | None = None
+        # The same, but None without proxies: then the endpoint holds the messages of its paused process.
+        self._daemon_owner: Owner | None = None
+        # Sends the messages that its processes have handed to it during a pause, in their order.
+        self._unsent: list[Callable[[], object]] = []
         #: Time that one message takes in the sending and in the receiving thread.
         self.send_ns = int(kuafu.config.send_cpu * machine.slow_factor)
         self.take_ns = int(kuafu.config.cpu_per_message * machine.slow_factor)
@@ -78,6 +89,16 @@ class Proxy:
         self.heartbeats: dict[int, int] = {}
         # Number of sessions so far, by peer: each has its own challenge.
         self._sessions: dict[int, int] = {}
+
+    @property
+    def is_paused(self) -> bool:
+        """Whether it is the proxy of a machine, and is paused."""
+        return self._daemon_owner is not None and self._daemon_owner.deferred is not None
+
+    @property
+    def is_relaying(self) -> bool:
+        """Whether it passes messages on: it is neither dead nor paused."""
+        return self.alive and not self.is_paused
 
     def _paced(self) -> None:
         factor = self.machine.cpu.pace_of(self.owner)
@@ -99,6 +120,37 @@ class Proxy:
         self._paced()
         self.free_ns = 0
         owner.on_death(self._died)
+
+    def boot_daemon(self, owner: Owner) -> None:
+        """Start or restart the proxy of a machine, and announce both its restart and its death."""
+        is_restart = self.owner is not None
+        self._daemon_owner = owner
+        self._unsent.clear()
+        self.boot(owner)
+        owner.on_resume(self._send_unsent)
+        owner.on_death(self._announce)
+        if is_restart:
+            # The other processes of a machine that boots start first.
+            owner.call_later(0, self._announce)
+
+    def _announce(self) -> None:
+        if self.machine.up:
+            self.machine.announce()
+
+    def send_after_pause(self, send: Callable[[], object]) -> None:
+        """Call ``send()`` when this proxy resumes, before it delivers anything that could cause a later message."""
+        self._unsent.append(self._kuafu.sim.queued(send))
+
+    def _send_unsent(self, _start_ns: int, _end_ns: int) -> None:
+        unsent = self._unsent
+        self._unsent = []
+        for send in unsent:
+            send()
+
+    def deliver_after_pause(self, deliver: Callable[[Envelope], object], envelope: Envelope) -> None:
+        """Call ``deliver(envelope)`` when this proxy resumes."""
+        assert self._daemon_owner is not None, "only the proxy of a machine can be paused"
+        self._daemon_owner.run(deliver, envelope)
 
     def end_to(self, peer: Proxy) -> ConnectionEnd:
         """Return the local end of the connection to ``peer``, reconnecting if it is missing, broken or idle."""

@@ -101,6 +101,8 @@ class Kuafu:
         self.lost_replies: Counter[str] = Counter()
         #: Faults that see each call as it arrives. One that returns True must deliver the call or turn it away.
         self.interceptors: list[Callable[[Request], bool]] = []
+        #: The number of these faults by the name of the machine whose calls they may take.
+        self.intercepted: Counter[str] = Counter()
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}
@@ -121,7 +123,8 @@ class Kuafu:
         #: The proxies of all machines by index; without ``config.proxies`` those of all ports.
         self.proxies = [Proxy(self, machine, number, machine.name) for number, machine in enumerate(machines)]
         self.daemons = [
-            Daemon(proxy.machine, f"{PROXY_ROLE}@{proxy.machine.name}", PROXY_ROLE, proxy.boot) for proxy in self.proxies
+            Daemon(proxy.machine, f"{PROXY_ROLE}@{proxy.machine.name}", PROXY_ROLE, proxy.boot_daemon)
+            for proxy in self.proxies
         ]
         for daemon in self.daemons:
             daemon.start()

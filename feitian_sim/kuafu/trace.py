@@ -60,7 +60,7 @@ class TracedConnectionEnd(ConnectionEnd):
 
     def arrived(self, envelope: Envelope) -> None:
         """See :class:`ConnectionEnd`."""
-        if self.connection.plain:
+        if self.connection.plain and not self.far.is_paused:
             frees, frees_bytes = "", 0
             if type(envelope) is Response:
                 request = envelope.request

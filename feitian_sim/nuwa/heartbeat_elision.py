@@ -1,7 +1,7 @@
 """Heartbeat elision: skips simulating the pings of idle clients (design rule 5).
 
 A healthy client pings its server three times per session timeout, and the server informs the leader. While client, server
-and leader are alive and the paths between them have no fault, no ping can be missed, and each would change only the
+and leader, their proxies and the paths between them have no fault, no ping can be missed, and each would change only the
 leader's record of the client's last heartbeat. These pings are not simulated, and the leader treats the session as alive.
 As soon as anything changes, the time of the last elided ping is recorded, and pings are sent again until one is answered.
 
@@ -13,7 +13,7 @@ from __future__ import annotations
 from itertools import count
 from typing import TYPE_CHECKING
 
-from feitian_sim.hardware import Machine, Network
+from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.paxos import Quorums
 
@@ -25,11 +25,8 @@ if TYPE_CHECKING:
 class HeartbeatElision:
     """Skips simulating the pings of healthy clients, for all clients of one Nuwa cluster."""
 
-    def __init__(
-        self, sim: Simulation, network: Network, servers: list[NuwaServer], quorums: Quorums, *, elide: bool
-    ) -> None:
+    def __init__(self, sim: Simulation, servers: list[NuwaServer], quorums: Quorums, *, elide: bool) -> None:
         self._sim = sim
-        self._network = network
         self._servers = servers
         self._quorums = quorums
         self._elide = elide
@@ -48,8 +45,10 @@ class HeartbeatElision:
 
     def ping_answered(self, client: NuwaClient) -> None:
         """Stop simulating a client's pings after a successful one, if no later ping can be missed."""
-        leader = self._leader()
-        if not self._elide or leader is None or client in self._elided or not self._can_elide(client, leader):
+        if not self._elide or client in self._elided:
+            return
+        leader = self._find_followed_leader()
+        if leader is None or not self._can_elide(client, leader):
             return
         assert leader.expiry is not None
         self._elided[client] = (leader, self._sim.now + client.ping_ns)
@@ -78,7 +77,7 @@ class HeartbeatElision:
 
         ``machine``: the only machine that changed. Unless it hosts a server, only its own clients are checked.
         """
-        leader = self._leader()
+        leader = self._find_followed_leader()
         if machine is None or any(server.machine is machine for server in self._servers):
             concerned = list(self._elided.items())
         else:
@@ -127,35 +126,26 @@ class HeartbeatElision:
             self._sim.starts(f"session {client.session}", f"{client.name} is gone")
             self.abandoned.setdefault(client.session, self._sim.now)
 
-    def _leader(self) -> NuwaServer | None:
-        return next((server for server in self._servers if server.leads and server.expiry is not None), None)
+    def _find_followed_leader(self) -> NuwaServer | None:
+        leader = next((server for server in self._servers if server.leads and server.expiry is not None), None)
+        return leader if leader is not None and self._is_followed(leader) else None
 
     def _can_elide(self, client: NuwaClient, leader: NuwaServer) -> bool:
         server = self._servers[client.server]
         return (
             client.is_connected
-            and server.alive
             and leader.leads
-            and not (client.is_paused or server.is_paused or leader.is_paused or server.fails_calls)
+            and not client.is_paused
             and client.machine.clock.is_true
             and leader.machine.clock.is_true
+            and server.is_exchange_certain(client.address)
+            and server.is_exchange_certain(leader.address)
             and client.session in server.attached
             and client.servers == server.servers
-            and self._clean(client.machine, server.machine)
-            and self._clean(server.machine, leader.machine)
-            and self._is_followed(leader)
         )
 
     def _is_followed(self, leader: NuwaServer) -> bool:
         """Return whether a quorum can reach the leader, which cannot confirm any session otherwise."""
         members = [self._servers[number] for number, _ in leader.servers]
-        near = (
-            member.number
-            for member in members
-            if member is leader or (member.alive and not member.is_paused and self._clean(member.machine, leader.machine))
-        )
+        near = (member.number for member in members if member is leader or member.is_exchange_certain(leader.address))
         return self._quorums.can_commit(near, tuple([member.number for member in members]))
-
-    def _clean(self, here: Machine, there: Machine) -> bool:
-        network = self._network
-        return network.reachable(here, there) and network.reachable(there, here) and not network.impaired(here, there)

@@ -135,15 +135,9 @@ class NuwaServer:
         """Whether its process is alive."""
         return self._owner is not None and self._owner.alive
 
-    @property
-    def is_paused(self) -> bool:
-        """Whether its process is paused."""
-        return self._owner is not None and self._owner.paused
-
-    @property
-    def fails_calls(self) -> bool:
-        """Whether the server runs a faulty software release that fails some calls."""
-        return self._endpoint.release.fails > 0
+    def is_exchange_certain(self, address: str) -> bool:
+        """Whether it runs, and would certainly exchange a message with ``address``; for elision only."""
+        return self.alive and self._endpoint.is_exchange_certain(address)
 
     @property
     def leads(self) -> bool:

@@ -67,7 +67,7 @@ class NuwaCell:
             )
             for number, machine in enumerate(machines)
         ]
-        self.elision = HeartbeatElision(sim, datacenter.network, self.servers, self.group.quorums, elide=config.elide)
+        self.elision = HeartbeatElision(sim, self.servers, self.group.quorums, elide=config.elide)
         datacenter.on_change(self.elision.review)
         kuafu.on_loss.append(self.elision.resume)
         #: The process of each server, by its number; those that were replaced stay in the list.

@@ -53,7 +53,9 @@ class Group:
         reached = [
             number
             for number, member in self.running.items()
-            if network.connected(machine, member.machine) and network.connected(member.machine, machine)
+            if member.is_relayed
+            and network.connected(machine, member.machine)
+            and network.connected(member.machine, machine)
         ]
         if len(reached) == len(self.running):
             return False

@@ -2,10 +2,10 @@
 
 A heartbeat that is certain to arrive has only two effects: it renews the leader's lease, and it restarts the followers'
 election timers. Heartbeats are elided while every running member is reachable over fault-free paths, follows the leader,
-and has caught up. As soon as anything changes (a member dies or boots, a path fails or degrades), each member is given
-the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely unreachable would
-receive nothing in either case. They do not prevent elision until another member receives a message from them. But the
-heartbeats to such a member would keep the leader's proxy trying to connect, with growing pauses, and a member that
+and has caught up. As soon as anything changes (a member or its proxy dies, a path fails or degrades), each member is
+given the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely unreachable
+would receive nothing in either case. They do not prevent elision until another member receives a message from them. But
+the heartbeats to such a member would keep the leader's proxy trying to connect, with growing pauses, and a member that
 returns during a pause hears of its leader later. So that attempt is recreated when the member's machine is back.
 
 Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
@@ -97,7 +97,7 @@ class HeartbeatElision:
                 self._endpoint.assume_lost_heartbeats(address, since_ns=since_ns, every_ns=self._heartbeat_ns)
 
     def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
-        """Return the running members that receive every heartbeat, or None if a path is lossy or one-way."""
+        """Return the running members that receive every heartbeat, or None if any may miss or delay one."""
         found: list[ReplicatedLog] = []
         if leader.is_paused:
             return None
@@ -115,7 +115,7 @@ class HeartbeatElision:
             reachable = self._network.reachable(here, there), self._network.reachable(there, here)
             if member.is_paused:
                 return None
-            if all(reachable) and not self._network.impaired(here, there):
+            if self._endpoint.is_exchange_certain(self._group.addresses[number]):
                 found.append(member)
             elif any(reachable):
                 return None

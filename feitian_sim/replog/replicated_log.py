@@ -292,6 +292,11 @@ class ReplicatedLog:
         return self._owner.paused
 
     @property
+    def is_relayed(self) -> bool:
+        """Whether this member's proxy passes messages on; ground truth, for measurement only."""
+        return self._endpoint.proxy.is_relaying
+
+    @property
     def is_leader(self) -> bool:
         """Whether this member is the leader and has applied all slots chosen before its term."""
         return self.ready and self.replica.is_leader
@@ -701,7 +706,10 @@ class ReplicatedLog:
     def _reaches(self, other: ReplicatedLog) -> bool:
         reachable = self._network.reachable
         return (
-            not other._owner.paused and reachable(self.machine, other.machine) and reachable(other.machine, self.machine)
+            not other._owner.paused
+            and (other is self or (self.is_relayed and other.is_relayed))
+            and reachable(self.machine, other.machine)
+            and reachable(other.machine, self.machine)
         )
 
     def _review_group(self) -> None:

@@ -47,14 +47,10 @@ class ActiveLeader(Generic[Term]):
         term = self.term
         return term.epoch if term is not None else 0
 
-    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
-        """Whether a message from a machine to this address would certainly reach the leader of this epoch."""
+    def serves_at(self, address: str, epoch: int) -> bool:
+        """Whether the current leader has this address and this epoch."""
         serving = self.serving
-        if serving is None or _epoch(serving) != epoch:
-            return False
-        if serving.process.address != address or serving.process.is_paused or serving.daemon.running.fails:
-            return False
-        return self._network.reachable(machine, serving.machine) and not self._network.impaired(machine, serving.machine)
+        return serving is not None and _epoch(serving) == epoch and serving.process.address == address
 
     def zone_latency_ns(self, machine: Machine) -> int:
         """The latency between the zones of a machine and of the leader; 0 when there is no leader."""

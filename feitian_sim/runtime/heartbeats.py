@@ -1,11 +1,11 @@
 """Worker heartbeats to the leader: sent as messages if they could be lost, and elided otherwise.
 
 Every worker server sends its heartbeats at ``phase + n * every`` on the simulation's clock. The phase is drawn from a
-random stream keyed by the server's name. An explicit heartbeat is a call to the leader. While both processes run and the
-path between them has no fault, a heartbeat would only update the worker's last-heartbeat time at the leader. Such
-heartbeats are *elided*: no event is simulated. When anything changes (a process dies, the leader restarts, a machine or
-link fails or degrades), the leader is given the arrival time of the last elided heartbeat. Heartbeats are then explicit
-until one is answered over a fault-free path.
+random stream keyed by the server's name. An explicit heartbeat is a call to the leader. While both processes, their
+proxies and the path between them have no fault, a heartbeat would only update the worker's last-heartbeat time there.
+Such heartbeats are *elided*: no event is simulated. When anything changes (a process or proxy dies, the leader restarts,
+a machine or link fails or degrades), the leader is given the arrival time of the last elided heartbeat. Heartbeats are
+then explicit until one is answered over a fault-free path.
 
 Elision does not change failure detection times, because heartbeats are scheduled far from the leader's periodic timeout
 scans, compared with a message's latency. Elision has two side effects. The heartbeats' load (20 us of CPU time and 256

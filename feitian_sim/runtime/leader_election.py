@@ -86,7 +86,9 @@ class Candidacy:
 
     def can_lead(self, network: Network) -> bool:
         """Whether the process is neither paused nor cut off from Nuwa; ground truth, for measurement only."""
-        return not self._owner.paused and not self._cell.group.is_cut_off(self._endpoint.machine, network)
+        if self._owner.paused or not self._endpoint.proxy.is_relaying:
+            return False
+        return not self._cell.group.is_cut_off(self._endpoint.machine, network)
 
     def announce(self) -> None:
         """Register the leader's address in Nuwa, so that clients can find it."""

@@ -26,8 +26,8 @@ class ObservedLeader(Protocol):
         """Return the leader's epoch, or 0 if there is no leader."""
         ...
 
-    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
-        """Whether a message from a machine to this address would certainly reach the leader of this epoch."""
+    def serves_at(self, address: str, epoch: int) -> bool:
+        """Whether the current leader has this address and this epoch."""
         ...
 
     def zone_latency_ns(self, machine: Machine) -> int:
@@ -184,6 +184,5 @@ class WorkerRegistration:
 
     def reaches_leader(self) -> bool:
         """Whether the leader knows this incarnation and a heartbeat would certainly reach it."""
-        if not self.known_to or self._process.is_paused:
-            return False
-        return self._leader.is_reachable(self._process.machine, self.finder.address, self.known_to)
+        address = self.finder.address
+        return self._leader.serves_at(address, self.known_to) and self._process.endpoint.is_exchange_certain(address)

@@ -99,7 +99,8 @@ class ProcessKill(ProcessFault):
 class ProcessPause(ProcessFault):
     """A process pauses and loses nothing: a long garbage collection, a stopped or migrated process.
 
-    Incoming messages queue meanwhile, and are handled when it resumes, along with its overdue timers.
+    Incoming messages queue meanwhile, and are handled when it resumes, along with its overdue timers. A paused
+    ``kuafu.proxy`` holds all messages from and to the processes of its machine.
     """
 
     kind: Literal["process-pause"]
@@ -196,6 +197,7 @@ class ProcessReplyLoss(ProcessFault):
         """Lose the replies of the process and of those that run under it, also after restarts."""
         assert context.kuafu is not None, "replies are lost in a run without RPC"
         context.kuafu.losing_replies.append(process := _process(context, target))
+        process.machine.announce()
         lost_replies = context.kuafu.lost_replies
         context.expect_increase(target, "the process sent no reply while it lasted", lambda: lost_replies[process.name])
         return partial(context.kuafu.losing_replies.remove, process)

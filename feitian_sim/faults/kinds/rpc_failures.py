@@ -98,12 +98,15 @@ class RpcFailure(Fault):
 
         def end() -> None:
             kuafu.interceptors.remove(takes)
+            kuafu.intercepted[target] -= 1
             for number in list(dropped):
                 give_up(number)
             for way in list(stalled):
                 release(way)
 
         kuafu.interceptors.append(takes)
+        kuafu.intercepted[target] += 1
+        context.datacenter.machine(target).announce()
         return end
 
 

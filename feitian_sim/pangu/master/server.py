@@ -202,17 +202,6 @@ class MasterServer(ElectedServer[LeaderTerm]):
         """The latency between the zones of a machine and of this master."""
         return self._datacenter.network.zone_latency_ns(machine, self.machine)
 
-    def is_reachable(self, machine: Machine, address: str) -> bool:
-        """Whether a message from a machine to this address would certainly reach this master."""
-        network = self._datacenter.network
-        return (
-            address == self.process.address
-            and not self.process.is_paused
-            and not self.daemon.running.fails
-            and network.reachable(machine, self.machine)
-            and not network.impaired(machine, self.machine)
-        )
-
     # From the election to the term
 
     def elected(self) -> None:

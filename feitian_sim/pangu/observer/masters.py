@@ -91,10 +91,10 @@ class Masters:
         active = self.active
         return active.zone_latency_ns(machine) if active is not None else 0
 
-    def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
-        """Whether a message from a machine to this address would certainly reach the active master of this epoch."""
+    def serves_at(self, address: str, epoch: int) -> bool:
+        """Whether the active master has this address and this epoch."""
         active = self.active
-        return active is not None and _epoch(active) == epoch and active.is_reachable(machine, address)
+        return active is not None and _epoch(active) == epoch and active.process.address == address
 
     def knows(self, report: Holdings) -> bool:
         """Whether a report of a registered server would change nothing at the active master."""
