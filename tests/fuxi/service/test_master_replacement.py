@@ -77,7 +77,7 @@ def test_a_service_master_is_replaced_before_a_lease_ends(faults: list[str]) -> 
 
 
 def test_a_service_master_whose_proxy_is_dead_is_replaced_before_a_lease_ends() -> None:
-    result = run_with(["{kind: process-kill, at: 20s, target: {role: kuafu.proxy, machine: r0/m0}}"], "nuwa.elide=false")
+    result = run_with(["{kind: process-kill, at: 20s, target: {role: kuafu.proxy, machine: r0/m0}}"])
     assert measure_longest_request_s(result) < 1
     assert len(result.tables.column("fuxi.service_started", "time_s")) == 2
 
