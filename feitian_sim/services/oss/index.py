@@ -7,11 +7,13 @@
 - unfinished, by file or upload: work that a server has started, and that others finish if it dies
 
 A server caches a bucket for a short time (``bucket_cache_ttl``). So a change of a bucket takes effect everywhere after
-this time, and is acknowledged then. A write that took longer checks the bucket again.
+this time, and is acknowledged then. A write that took longer checks the bucket again, both before and after it
+writes its index row.
 
 While the refresh of a bucket gets no answer, a GET or HEAD that finds its object uses the expired copy. Only an empty
 bucket is deleted, and a new bucket has a new id, so the expired copy can hide an object but leads to no deleted one.
-Therefore a miss waits for the refresh, as do listings, copies and writes.
+Therefore a miss waits for the refresh, as do listings, copies and writes. One exception remains: an index row that is
+still on its way when its bucket is deleted can be read through an expired copy until its write is rolled back.
 """
 
 from __future__ import annotations
@@ -165,10 +167,10 @@ class Index:
         return bucket
 
     def still_exists(self, bucket: Bucket) -> Generator[Any, Any, bool]:
-        """Whether the bucket still exists after a write; it may have been deleted during a slow write."""
+        """Whether the bucket still exists; it may have been deleted during a slow write."""
         while self._is_expired(bucket, self._sim.now):
             try:
-                found = yield from self.bucket(bucket.name, fresh=True)
+                found = yield from self.bucket(bucket.name)
             except OssError:
                 return False
             if found.id != bucket.id:

@@ -92,7 +92,13 @@ class Objects:
             self._files.check_deadline(written)
             return found.added(new)
 
-        yield from self._files.name(written, lambda: self._space.change(key, decide, new.origin))
+        def commit() -> Generator[Any, Any, bool | None]:
+            # Until its rollback, a server with an expired copy of a deleted bucket would serve the object.
+            if not (yield from self._index.still_exists(bucket)):
+                raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
+            return (yield from self._space.change(key, decide, new.origin))
+
+        yield from self._files.name(written, commit)
         yield from self.confirm(bucket, key, new)
         return made
 

@@ -9,6 +9,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.requests import find_requests
 from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.oss.index import BUCKETS
 from tests.support.services.fake_tables import table_client
 from tests.support.services.oss_harness import OssHarness, code_of
@@ -99,6 +100,30 @@ def test_an_expired_copy_does_not_hide_the_object_of_a_new_bucket_of_the_same_na
     harness.sim.call_later(5 * SECOND, harness.partitions.silent_prefixes.clear)
     results = harness.do(*(code_of(client.head("photos", "a")) for _ in range(2)))
     assert [info.size_bytes for info in results] == [10, 10]
+
+
+def test_an_expired_copy_does_not_lead_to_a_slow_write_into_a_deleted_bucket(monkeypatch: pytest.MonkeyPatch):
+    """The write's server cannot learn of the deletion, so it could not roll a published object back."""
+    harness = OssHarness(servers=2)
+    client = harness.objects()
+    harness.do(client.create_bucket("photos"))
+    harness.do(*(code_of(client.head("photos", "a")) for _ in range(2)))
+    write = DataFiles.write
+
+    def write_slowly(self: DataFiles, *args, **keys):
+        written = yield from write(self, *args, **keys)
+        yield from wait(harness, 12)
+        return written
+
+    monkeypatch.setattr(DataFiles, "write", write_slowly)
+    harness.sim.owner("writer").process(code_of(harness.objects().put("photos", "a", CONTENT)))
+    harness.do(wait(harness, 1))
+    # Only one server handles the deletion, so the other keeps its copy.
+    harness.do(harness.objects().delete_bucket("photos"))
+    silence_buckets(harness)
+    harness.do(wait(harness, 3))
+    harness.sim.call_later(5 * SECOND, harness.partitions.silent_prefixes.clear)
+    assert harness.do(*(code_of(client.head("photos", "a")) for _ in range(2))) == ["NoSuchBucket"] * 2
 
 
 @pytest.mark.slow

@@ -13,6 +13,7 @@ from feitian_sim.services.oss.content import content_of, etag_of
 from feitian_sim.services.oss.index import BUCKETS
 from feitian_sim.services.oss.messages import PartInfo
 from feitian_sim.services.oss.objects import Objects
+from feitian_sim.services.oss.space import Space
 from tests.support.services.fake_tables import table_client
 from tests.support.services.oss_harness import OssHarness, code_of
 
@@ -85,11 +86,17 @@ def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatc
     harness.do(client.create_bucket("sources"))
     harness.do(client.put("sources", "a", CONTENT))
     use = Objects._use_source
-    stalls_s = [10, 20]
+    change = Space.change
+    source_stalls_s = [0, 20]
+    row_stalls_s = [10]
 
     def stall(self, *args):
-        yield harness.sim.timeout(stalls_s.pop() * SECOND)
+        yield harness.sim.timeout(source_stalls_s.pop() * SECOND)
         return (yield from use(self, *args))
+
+    def stall_row(self, *args):
+        yield harness.sim.timeout(row_stalls_s.pop() * SECOND if row_stalls_s else 0)
+        return (yield from change(self, *args))
 
     def delete():
         yield harness.sim.timeout(SECOND)
@@ -98,6 +105,7 @@ def test_a_copy_that_was_rolled_back_is_not_reported_as_done(harness, monkeypatc
         yield from client.delete("sources", "a")
 
     monkeypatch.setattr(Objects, "_use_source", stall)
+    monkeypatch.setattr(Space, "change", stall_row)
     copies = [code_of(attempt(harness).copy(("sources", "a"), "films", "b")) for _ in range(2)]
     assert harness.do(*copies, delete())[:2] == ["NoSuchBucket", "NoSuchBucket"]
 
