@@ -74,6 +74,8 @@ class MemberRecovered(Fact):
     lsn: int
     records: int
     start_ns: int
+    #: The boot number of its VM.
+    boot: int = 1
 
 
 @fact("rds.primary_elected")
@@ -103,6 +105,8 @@ class UnflushedAcknowledged(Fact):
     database: str
     member: str
     lsn: int
+    #: The boot number of its VM.
+    boot: int = 1
 
 
 @fact("rds.member_pinned", canonical=False, detail=True)

@@ -177,7 +177,8 @@ class Follower:
         if log.last_lsn <= log.durable_lsn:
             call.reply(m.RedoTaken(log.last_lsn))
         elif self._config.acknowledge == "received":
-            self._sim.trace(UnflushedAcknowledged, self._member.database.name, self._member.name, log.last_lsn)
+            member = self._member
+            self._sim.trace(UnflushedAcknowledged, member.database.name, member.name, log.last_lsn, member.boot)
             call.reply(m.RedoTaken(log.last_lsn))
         else:
             self._unanswered.append((log.last_lsn, call))

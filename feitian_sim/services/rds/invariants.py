@@ -104,7 +104,7 @@ class _AllowsDataLoss(Invariant):
     """Base of the invariants that do not hold after a promotion that the configuration allows to lose commits.
 
     ``allow_data_loss`` promotes a member that was not in sync. With ``acknowledge: received``, a standby that restarts
-    loses the records that it had acknowledged from memory.
+    loses the records that it had acknowledged from memory. So does a superseded boot, whose disk is fenced.
     """
 
     def __init__(self) -> None:
@@ -117,15 +117,24 @@ class _AllowsDataLoss(Invariant):
         # By member: the last record that it has acknowledged from memory, and the last such record that a restart lost.
         self._unflushed: dict[str, int] = {}
         self._forgotten: dict[str, int] = {}
+        # By member: the latest boot that has recovered.
+        self._boots: dict[str, int] = {}
 
     @on("rds.unflushed_acknowledged")
     def _acknowledged(self, now_ns: int, fact: facts.UnflushedAcknowledged) -> None:
-        self._unflushed[fact.member] = fact.lsn
+        if fact.boot < self._boots.get(fact.member, 0):
+            self._forget(fact.member, fact.lsn)
+        else:
+            self._unflushed[fact.member] = fact.lsn
 
     @on("rds.member_recovered")
     def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
+        self._boots[fact.member] = max(fact.boot, self._boots.get(fact.member, 0))
         if (lsn := self._unflushed.pop(fact.member, 0)) > fact.lsn:
-            self._forgotten[fact.member] = max(lsn, self._forgotten.get(fact.member, 0))
+            self._forget(fact.member, lsn)
+
+    def _forget(self, member: str, lsn: int) -> None:
+        self._forgotten[member] = max(lsn, self._forgotten.get(member, 0))
 
     @on("rds.data_loss_allowed")
     def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:

@@ -60,6 +60,18 @@ def test_a_replica_stays_offered_when_its_superseded_boot_returns():
     assert list(platform.context.cell(NuwaCell).listed(replicas_of("db"))) == [replica.address]
 
 
+@pytest.mark.slow
+def test_the_check_allows_the_loss_of_a_commit_that_a_superseded_standby_had_only_in_memory():
+    platform = build(load(_DATA / "rds-superseded-standby-acknowledges-from-memory.yaml"))
+    answered_lsns: list[int] = []
+    inherited_lsns: list[int] = []
+    platform.sim.facts.subscribe("rds.commit_answered", lambda _, fact: answered_lsns.append(fact.lsn))
+    platform.sim.facts.subscribe("rds.primary_ready", lambda _, fact: inherited_lsns.append(fact.lsn))
+    platform.sim.run_until(70 * SECOND)
+    assert answered_lsns == [1]
+    assert inherited_lsns == [0, 0]
+
+
 def boot_beside(harness: RdsHarness, name: str) -> Member:
     """Boot a member again on another machine, and leave its earlier boot running. The disks here have no fence."""
     instance = FakeInstance(harness, name, 100, harness.datacenter.machine("r4/m2"), name)
