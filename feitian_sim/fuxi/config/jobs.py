@@ -65,7 +65,8 @@ class BlacklistConfig(StrictModel):
     )
     enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
-        description="Whether machines are avoided at all; default true. Source: the platform's design.",
+        description="Whether failed instances count against their machines, and jobs report machines; default true. A "
+        "task always avoids a machine on which its workers hang or do not start. Source: the platform's design.",
     )
 
 

@@ -7,6 +7,9 @@ cell.
 
 A machine on which workers crash, hang or do not start is a *suspect*. The bound does not keep a task from avoiding a
 suspect, since it would start workers there for ever. Instead, suspects are cleared when they block the job.
+
+With ``enabled: false``, failed instances never count and no machine is reported. A task still avoids a machine on which
+its workers hang or end before they get an instance: no limit on attempts would end those retries.
 """
 
 from __future__ import annotations
@@ -46,7 +49,7 @@ class Blacklist:
         The worker and the ``instance`` that it ran count as one failure. One hung worker is enough, because each takes
         a whole timeout to detect.
         """
-        if not self._config.enabled:
+        if not (self._config.enabled or has_hung or instance is None):
             return False
         self.suspects[machine] = None
         failures = self._count(task, machine, ~worker if instance is None else instance)
@@ -74,6 +77,8 @@ class Blacklist:
 
     def job_must_know(self, machine: int) -> bool:
         """Blacklist ``machine`` for the whole job if enough tasks avoid it. Return whether it was newly added."""
+        if not self._config.enabled:
+            return False
         marked = sum(machine in avoided for avoided in self._by_task.values())
         if machine in self.job or marked < self._config.job_after or len(self.job) >= self._maximum:
             return False
