@@ -10,12 +10,14 @@ elided, and no timer runs while all probes are elided. The time at which a proce
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.messages import Ack, Probe
-from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.fuxi.trace_facts import ProbesTimedOut
+from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import Owner, noop
 from feitian_sim.kuafu import Endpoint, IncomingCall
 
@@ -24,11 +26,19 @@ _PROBES_PER_TIMEOUT = 10
 
 
 class ProbeTarget(NamedTuple):
-    """A process to probe. ``is_faulty`` is ground truth: it decides only whether a probe may be elided."""
+    """A process to probe: the master of ``app``, or the runtime of its workers on a machine."""
 
-    machine: Machine
+    app: str
+    machine: str
     address: str
-    is_faulty: bool
+
+
+@dataclass(slots=True)
+class _Silence:
+    """The probes that a process has not answered: when the first was sent, and their call numbers."""
+
+    since_ns: int
+    probes: list[int] = field(default_factory=list)
 
 
 def answer_probe(call: IncomingCall) -> None:
@@ -51,15 +61,15 @@ class Prober:
         list_targets: Callable[[], Iterable[ProbeTarget]],
         give_up: Callable[[ProbeTarget], object],
     ) -> None:
-        self._datacenter = datacenter
+        self._sim = datacenter.sim
         self._owner = owner
         self._endpoint = endpoint
         self._config = config
         self._list_targets = list_targets
         self._give_up = give_up
         self._interval_ns = max(1, config.probe_timeout // _PROBES_PER_TIMEOUT)
-        # By address: the number of probes sent since the last answer.
-        self._unanswered: dict[str, int] = {}
+        # By address.
+        self._silences: dict[str, _Silence] = {}
         self._is_scheduled = False
         datacenter.on_change(lambda _: self.schedule(), owner)
 
@@ -67,29 +77,35 @@ class Prober:
         """Schedule the next round of probes. Call this whenever there may be a new target."""
         if not self._is_scheduled:
             self._is_scheduled = True
-            self._owner.timer(self._interval_ns - self._datacenter.sim.now % self._interval_ns, self._probe_all)
+            self._owner.timer(self._interval_ns - self._sim.now % self._interval_ns, self._probe_all)
 
     def _probe_all(self) -> None:
         self._is_scheduled = False
-        unanswered = self._unanswered
-        self._unanswered = {}
-        deadline_ns = max(self._interval_ns, self._config.call)
+        silences = self._silences
+        self._silences = {}
         for target in list(self._list_targets()):
-            count = unanswered.get(target.address, 0)
-            if count >= _PROBES_PER_TIMEOUT:
-                self._give_up(target)
+            silence = silences.get(target.address) or _Silence(since_ns=self._sim.now)
+            if self._is_overdue(silence):
+                self._time_out(target, silence)
                 self.schedule()
-            elif not self._may_elide(target):
-                self._unanswered[target.address] = count + 1
-                self._endpoint.call(target.address, Probe(), deadline_ns, partial(self._answered, target.address), noop)
+            elif not (self._config.heartbeat.elide and self._endpoint.is_exchange_certain(target.address)):
+                self._probe(target.address, silence)
                 self.schedule()
+
+    def _is_overdue(self, silence: _Silence) -> bool:
+        has_waited = self._sim.now - silence.since_ns >= self._config.probe_timeout
+        return has_waited and len(silence.probes) >= _PROBES_PER_TIMEOUT
+
+    def _probe(self, address: str, silence: _Silence) -> None:
+        self._silences[address] = silence
+        deadline_ns = max(self._interval_ns, self._config.call)
+        call = self._endpoint.call(address, Probe(), deadline_ns, partial(self._answered, address), noop)
+        silence.probes.append(call.number)
 
     def _answered(self, address: str, _: Ack) -> None:
-        self._unanswered.pop(address, None)
+        self._silences.pop(address, None)
 
-    def _may_elide(self, target: ProbeTarget) -> bool:
-        if not self._config.heartbeat.elide or target.is_faulty:
-            return False
-        network = self._datacenter.network
-        paths = ((self._endpoint.machine, target.machine), (target.machine, self._endpoint.machine))
-        return all(network.reachable(*path) and not network.impaired(*path) for path in paths)
+    def _time_out(self, target: ProbeTarget, silence: _Silence) -> None:
+        probes = ",".join(map(str, silence.probes))
+        self._sim.trace(ProbesTimedOut, target.app, target.machine, target.address, probes, self._config.probe_timeout)
+        self._give_up(target)

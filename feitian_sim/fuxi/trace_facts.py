@@ -136,12 +136,18 @@ class TuboRegistered(Fact):
     epoch: int
 
 
-@fact("fuxi.workers_given_up", canonical=False, detail=True)
-class WorkersGivenUp(Fact):
-    """A machine's worker runtime has left the probes of an application master unanswered for the probe timeout."""
+@fact("fuxi.probes_timed_out", canonical=False, detail=True)
+class ProbesTimedOut(Fact):
+    """The process at ``address`` is given up: the master of ``app``, or the runtime of its workers on ``machine``.
+
+    ``probes``: the comma-separated call numbers of the probes that it has left unanswered for ``timeout_ns``.
+    """
 
     app: str
     machine: str
+    address: str
+    probes: str
+    timeout_ns: int
 
 
 @fact("fuxi.machine_evicted", canonical=False, detail=True)

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import json
 from collections import Counter
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
+from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.fuxi.facts import ProcessEnded
+from feitian_sim.fuxi.invariants.failovers import HealthyProcessesContinue
 from feitian_sim.fuxi.job.facts import InstanceCommitted
+from feitian_sim.fuxi.ports import WORKER_PORT
 from feitian_sim.fuxi.prober import Prober
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import RunResult
@@ -34,7 +39,7 @@ SERVICE = {
 
 def run(loads: list[Any], faults: list[Any], duration: str, **sections: Any) -> RunResult:
     cluster = {"racks": 4, "machines_per_rack": 3}
-    scenario = {"name": "failing", "duration": duration, "sample_every": "1m", "cluster": cluster, "fuxi": {}}
+    scenario = {"name": "failing", "duration": duration, "sample_every": duration, "cluster": cluster, "fuxi": {}}
     platform = build(load_text(json.dumps(scenario | {"load": loads, "faults": faults} | sections)))
     commits: Counter[tuple[str, int]] = Counter()
     platform.sim.facts.subscribe(InstanceCommitted, lambda _, fact: commits.update([(fact.task, fact.instance)]))
@@ -87,6 +92,17 @@ def test_a_job_uses_blacklisted_machines_again_when_they_have_recovered(work: di
     """They recover at 70 s, and are tried at least every 30 s."""
     result = run_job(work, [fault("process-kill", target, restart_after="60s")], "3m")
     assert 90 < completion_s(result) < 122
+
+
+@pytest.mark.parametrize(
+    ("kind", "earliest_s"), [("process-kill", 31), ("process-pause", 62)], ids=["dead-runtime", "hung-runtime"]
+)
+def test_a_job_without_a_blacklist_leaves_a_machine_that_runs_no_worker(kind: str, earliest_s: int):
+    """Three starts of 0.5 s fail after 10 s, or the worker is given up at 42 s. The work takes 20 s."""
+    fuxi = {"probe_timeout": "30s", "jobs": {"blacklist": {"enabled": False}}}
+    result = run_job(ONE_INSTANCE, [fault(kind, BUSY_WORKER)], "70s", fuxi=fuxi, check={})
+    assert earliest_s < completion_s(result) < earliest_s + 2
+    assert not result.tables.count("fuxi.job_bad_machine")
 
 
 def test_memory_limits_fail_the_job_and_blacklist_no_machine():
@@ -180,3 +196,65 @@ def test_a_healthy_task_answers_probes_that_are_not_elided():
     result = run_job(task(1, "100s"), [], "2m", fuxi={"probe_timeout": "10s", "heartbeat": {"elide": False}})
     assert 100 < completion_s(result) < 103
     assert not list_failures(result)
+
+
+@pytest.mark.parametrize(
+    "hidden_fault",
+    [
+        fault("process-reply-loss", BUSY_WORKER, at="10.5s"),
+        fault("process-pause", {"role": "kuafu.proxy", "machine": "r0/m1"}, at="10.5s"),
+        fault("process-kill", {"role": "kuafu.proxy", "machine": "r0/m1"}, at="10.5s"),
+        fault("process-kill", {"role": "kuafu.proxy", "machine": "r0/m0"}, at="10.5s"),
+    ],
+    ids=["lost-replies", "paused-proxy", "dead-proxy", "dead-proxy-of-the-master"],
+)
+@pytest.mark.parametrize("elide", [True, False])
+def test_elided_probes_hide_no_fault(hidden_fault: dict[str, Any], elide: bool):
+    """The JobMaster runs on r0/m0 and its worker on r0/m1. The first probe that is not answered is sent at 11 s."""
+    fuxi = {"probe_timeout": "10s", "heartbeat": {"elide": elide}, "first_leader": {"rack": "r2"}}
+    tables = run_job(task(1, "30s"), [hidden_fault], "22s", fuxi=fuxi, check={}).tables
+    assert tables.column("fuxi.instance_ended", "time_s").tolist() == [21]
+
+
+def test_a_pause_of_the_job_master_does_not_shorten_the_timeout():
+    """The first probe is due at 12 s but sent at 14.5 s. The first round after 44.5 s is at 45 s."""
+    faults = [fault("process-pause", BUSY_WORKER), fault("process-pause", BUSY_MASTER, at="11s", duration="3.5s")]
+    tables = run_job(ONE_INSTANCE, faults, "50s", fuxi={"probe_timeout": "30s"}, check={}).tables
+    assert tables.column("fuxi.instance_ended", "time_s").tolist() == [45]
+
+
+# FX8 does not trust the prober
+
+
+@pytest.mark.parametrize("port", ["worker", "master"])
+def test_the_check_finds_a_prober_that_gives_up_a_healthy_process(monkeypatch: pytest.MonkeyPatch, port: str):
+    answered = Prober._answered
+
+    def ignore_answers(self: Prober, address: str, reply: Any) -> None:
+        if address.endswith(f":{WORKER_PORT}") != (port == "worker"):
+            answered(self, address, reply)
+
+    monkeypatch.setattr(Prober, "_answered", ignore_answers)
+    with pytest.raises(InvariantViolated, match="FX8"):
+        run_job(ONE_INSTANCE, [], "20s", fuxi={"probe_timeout": "10s", "heartbeat": {"elide": False}}, check={})
+
+
+def test_the_check_finds_a_prober_that_gives_up_too_early(monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr(Prober, "_is_overdue", lambda _, silence: len(silence.probes) >= 3)
+    with pytest.raises(InvariantViolated, match="FX8"):
+        run_job(ONE_INSTANCE, [fault("process-pause", BUSY_WORKER)], "30s", fuxi={"probe_timeout": "30s"}, check={})
+
+
+def test_a_client_without_a_session_excuses_no_second_master():
+    invariant = HealthyProcessesContinue()
+    handlers = invariant.subscriptions()
+    history = {
+        "fuxi.tubo_registered": {"machine": "m", "epoch": 1},
+        "fuxi.process_started": {"machine": "m", "app": "a", "unit": 0, "worker": 1},
+        "nuwa.session_lost": {"session": 0},
+        "fuxi.master_requested": {"machine": "n", "app": "a", "attempt": 2, "epoch": 1},
+    }
+    for kind, fields in history.items():
+        handlers[kind](0, SimpleNamespace(**fields))
+    with pytest.raises(InvariantViolated, match="FX8"):
+        handlers["fuxi.process_ended"](0, ProcessEnded("m", "a", 0, 1, "replaced"))

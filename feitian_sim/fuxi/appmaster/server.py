@@ -22,9 +22,8 @@ from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.ports import WORKER_ROLE, workers_at
+from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.prober import Prober, ProbeTarget
-from feitian_sim.fuxi.trace_facts import WorkersGivenUp
 from feitian_sim.fuxi.worker_messages import WorkerList, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Timer
@@ -217,15 +216,12 @@ class AppMasterServer(ABC):
         """Yield the worker runtime of each machine on which the application has workers."""
         workers = self.core.pool.workers.values() if self.core is not None and not self.core.is_over else ()
         for place in dict.fromkeys(worker.machine for worker in workers):
-            machine = self._host.datacenter.machine(self._machine(place))
-            runtime = next(daemon for daemon in machine.daemons if daemon.role == WORKER_ROLE)
-            is_faulty = not runtime.alive or runtime.paused or bool(runtime.running.fails)
-            yield ProbeTarget(machine, workers_at(machine.name), is_faulty)
+            machine = self._machine(place)
+            yield ProbeTarget(self._app, machine, workers_at(machine))
 
     def _give_up_workers(self, runtime: ProbeTarget) -> None:
-        self._sim.trace(WorkersGivenUp, self._app, runtime.machine.name)
         self._blacklist_backoff.record_timeout()
-        self.update_core("give_up_workers", self._place(runtime.machine.name))
+        self.update_core("give_up_workers", self._place(runtime.machine))
 
     # The core
 

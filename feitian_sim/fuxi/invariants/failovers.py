@@ -7,15 +7,18 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.fuxi.invariants.resources import Name, name_of
+from feitian_sim.fuxi.invariants.resources import Name, name_of, vector_of
+from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.service.messages import NEVER
 from feitian_sim.fuxi.service.table_file import lock_folder, session_name
+from feitian_sim.fuxi.worker_messages import UNRESPONSIVE
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
     from feitian_sim.fuxi.job import facts as job_facts
     from feitian_sim.fuxi.loads import facts as loads_facts
     from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.kuafu import facts as kuafu_facts
     from feitian_sim.nuwa import facts as nuwa_facts
 
 
@@ -26,7 +29,7 @@ class _LockRequest:
     app: str
     #: By when the master must have requested its service's lock.
     due_ns: int = NEVER
-    session: int = 0
+    session: int | None = None
     is_made_in_time: bool = False
     is_session_over: bool = False
 
@@ -51,7 +54,9 @@ class HealthyProcessesContinue(Invariant):
         self._over: dict[str, None] = {}
         #: Machines that a FuxiMaster has declared dead, and when.
         self._given_up: dict[str, int] = {}
-        #: Workers whose application master has given them up after the probe timeout.
+        #: The probes that have got no answer, by call number: their address, and when they were sent.
+        self._unanswered: dict[int, tuple[str, int]] = {}
+        #: Workers and application masters that have been silent for the probe timeout.
         self._unresponsive: dict[Name, None] = {}
         #: By machine: the epoch of the last FuxiMaster that its Tubo has reported to.
         self._known: dict[str, int] = {}
@@ -123,12 +128,6 @@ class HealthyProcessesContinue(Invariant):
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
 
-    @on("fuxi.workers_given_up")
-    def _timed_out(self, now_ns: int, fact: trace_facts.WorkersGivenUp) -> None:
-        for name in self._started_ns:
-            if name[:2] == (fact.machine, fact.app):
-                self._unresponsive[name] = None
-
     @on("operations.requested")
     def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         """Treat a machine as drained from the operator's request on; its application masters may then be moved."""
@@ -164,6 +163,34 @@ class HealthyProcessesContinue(Invariant):
     @on("fuxi.disabled_counted")
     def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self._disabled |= dict.fromkeys(fact.machines.split())
+
+    # Probes
+
+    @on("kuafu.call_made")
+    def _call_made(self, now_ns: int, fact: kuafu_facts.CallMade) -> None:
+        if fact.method == "fuxi.Probe":
+            self._unanswered[fact.number] = fact.address, now_ns
+
+    @on("kuafu.call_ended")
+    def _call_ended(self, now_ns: int, fact: kuafu_facts.CallEnded) -> None:
+        if not fact.error:
+            self._unanswered.pop(fact.number, None)
+
+    @on("fuxi.probes_timed_out")
+    def _timed_out(self, now_ns: int, fact: trace_facts.ProbesTimedOut) -> None:
+        """Accept a timeout only if Kuafu confirms that the probes were sent that long ago, and got no answer."""
+        self.evaluated += 1
+        probes = [self._unanswered.get(number, ("", now_ns)) for number in vector_of(fact.probes)]
+        if any(address != fact.address for address, _ in probes):
+            self.violate(now_ns, f"{fact.app} lost the process at {fact.address}, which had answered a probe")
+        silent_ns = max((now_ns - sent_ns for _, sent_ns in probes), default=0)
+        if silent_ns < fact.timeout_ns:
+            self.violate(now_ns, f"{fact.app} lost the process at {fact.address} after {silent_ns / 1e9:g} s of silence")
+        is_master = fact.address != workers_at(fact.machine)
+        for name in self._started_ns:
+            machine, app, unit, _ = name
+            if (machine, app) == (fact.machine, fact.app) and (unit == 0) == is_master:
+                self._unresponsive[name] = None
 
     # The locks of services
 
@@ -239,6 +266,8 @@ class HealthyProcessesContinue(Invariant):
             harm = "was ended while its application still runs"
         elif fact.reason == "replaced" and doubled:
             harm = f"was healthy and known, and {doubled}"
+        elif fact.reason == UNRESPONSIVE and name not in self._unresponsive:
+            harm = "was killed as unresponsive, and had left no probes unanswered"
         elif fact.reason == "revoked" and (is_given_up or not self._taken(fact)):
             harm = "was killed as revoked, and its resources had not been revoked"
         elif fact.reason == "stopped" and piece and not (self._may_stop(fact, piece) or self._is_gang_broken(fact)):

@@ -278,7 +278,7 @@ class TuboServer:
             owner=owner,
             endpoint=self.process.endpoint,
             config=self._config,
-            list_targets=lambda: [ProbeTarget(self.machine, master.address, is_faulty=master_owner.paused)],
+            list_targets=lambda: [ProbeTarget(master.app.name, self.machine.name, master.address)],
             give_up=lambda _: self._run(self.core.give_up(master)),
         )
         prober.schedule()
