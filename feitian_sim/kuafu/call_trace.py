@@ -1,4 +1,4 @@
-"""Call tracing: emits a fact for each step of each call, for trace exports.
+"""Call tracing: emits a fact for each step of each call, for trace exports and invariants.
 
 These endpoints are used only if :class:`CallMade` has a subscriber, so other runs have no overhead.
 """

@@ -203,7 +203,7 @@ class AnsweredAgain(Fact):
     caller: str
 
 
-# The steps of each call, for exports of traces
+# The steps of each call, for exports of traces and for invariants
 
 
 @fact("kuafu.call_made", canonical=False, detail=True)
