@@ -31,6 +31,7 @@ class ProbeTarget(NamedTuple):
     app: str
     machine: str
     address: str
+    is_master: bool
 
 
 @dataclass(slots=True)
@@ -107,5 +108,13 @@ class Prober:
 
     def _time_out(self, target: ProbeTarget, silence: _Silence) -> None:
         probes = ",".join(map(str, silence.probes))
-        self._sim.trace(ProbesTimedOut, target.app, target.machine, target.address, probes, self._config.probe_timeout)
+        self._sim.trace(
+            ProbesTimedOut,
+            target.app,
+            target.machine,
+            target.address,
+            target.is_master,
+            probes,
+            self._config.probe_timeout,
+        )
         self._give_up(target)

@@ -146,6 +146,7 @@ class ProbesTimedOut(Fact):
     app: str
     machine: str
     address: str
+    is_master: bool
     probes: str
     timeout_ns: int
 

@@ -217,7 +217,7 @@ class AppMasterServer(ABC):
         workers = self.core.pool.workers.values() if self.core is not None and not self.core.is_over else ()
         for place in dict.fromkeys(worker.machine for worker in workers):
             machine = self._machine(place)
-            yield ProbeTarget(self._app, machine, workers_at(machine))
+            yield ProbeTarget(self._app, machine, workers_at(machine), is_master=False)
 
     def _give_up_workers(self, runtime: ProbeTarget) -> None:
         self._blacklist_backoff.record_timeout()

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.resources import Name, name_of, vector_of
-from feitian_sim.fuxi.ports import workers_at
-from feitian_sim.fuxi.service.messages import NEVER
-from feitian_sim.fuxi.service.table_file import lock_folder, session_name
-from feitian_sim.fuxi.worker_messages import UNRESPONSIVE
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi import facts, trace_facts
@@ -28,7 +25,7 @@ class _LockRequest:
 
     app: str
     #: By when the master must have requested its service's lock.
-    due_ns: int = NEVER
+    due_ns: float = math.inf
     session: int | None = None
     is_made_in_time: bool = False
     is_session_over: bool = False
@@ -36,6 +33,11 @@ class _LockRequest:
     def has_failed(self, now_ns: int) -> bool:
         """Whether the master has stepped down, or was silent for a session timeout: it runs, but is not healthy."""
         return self.is_session_over or (now_ns >= self.due_ns and not self.is_made_in_time)
+
+
+def _name_session(app: str, attempt: int) -> str:
+    """Return the name of a ServiceMaster as a client of Nuwa."""
+    return f"fuxi.service.{app}.{attempt}"
 
 
 class HealthyProcessesContinue(Invariant):
@@ -186,17 +188,16 @@ class HealthyProcessesContinue(Invariant):
         silent_ns = max((now_ns - sent_ns for _, sent_ns in probes), default=0)
         if silent_ns < fact.timeout_ns:
             self.violate(now_ns, f"{fact.app} lost the process at {fact.address} after {silent_ns / 1e9:g} s of silence")
-        is_master = fact.address != workers_at(fact.machine)
         for name in self._started_ns:
             machine, app, unit, _ = name
-            if (machine, app) == (fact.machine, fact.app) and (unit == 0) == is_master:
+            if (machine, app) == (fact.machine, fact.app) and (unit == 0) == fact.is_master:
                 self._unresponsive[name] = None
 
     # The locks of services
 
     @on("fuxi.lock_watched")
     def _lock_watched(self, now_ns: int, fact: trace_facts.LockWatched) -> None:
-        if request := self._lock_requests.get(session_name(fact.app, fact.attempt)):
+        if request := self._lock_requests.get(_name_session(fact.app, fact.attempt)):
             request.due_ns = min(request.due_ns, now_ns + fact.grace_ns)
 
     @on("nuwa.session_opened")
@@ -208,7 +209,7 @@ class HealthyProcessesContinue(Invariant):
     def _operation_ended(self, now_ns: int, fact: nuwa_facts.Operation) -> None:
         request = self._lock_requests.get(fact.owner)
         if request and fact.op == "create" and not fact.error and now_ns < request.due_ns:
-            request.is_made_in_time |= fact.path.startswith(f"{lock_folder(request.app)}candidate-")
+            request.is_made_in_time |= fact.path.startswith(f"/fuxi/services/{request.app}/master/candidate-")
 
     @on("nuwa.session_expired", "nuwa.session_lost")
     def _session_ended(self, now_ns: int, fact: nuwa_facts.SessionExpired | nuwa_facts.SessionLost) -> None:
@@ -238,14 +239,14 @@ class HealthyProcessesContinue(Invariant):
         self._started_ns[name_of(fact)] = now_ns if fact.machine in self._known else -1
         if fact.unit == 0:
             self._alive.setdefault(fact.app, {})[name_of(fact)] = None
-            self._lock_requests[session_name(fact.app, fact.worker)] = _LockRequest(fact.app)
+            self._lock_requests[_name_session(fact.app, fact.worker)] = _LockRequest(fact.app)
 
     @on("fuxi.master_requested")
     def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         """Flag an application master as duplicated if the FuxiMaster starts another while knowing it is alive."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
-            if self._lock_requests[session_name(fact.app, name[3])].has_failed(now_ns):
+            if self._lock_requests[_name_session(fact.app, name[3])].has_failed(now_ns):
                 continue
             if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:
                 self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
@@ -266,7 +267,7 @@ class HealthyProcessesContinue(Invariant):
             harm = "was ended while its application still runs"
         elif fact.reason == "replaced" and doubled:
             harm = f"was healthy and known, and {doubled}"
-        elif fact.reason == UNRESPONSIVE and name not in self._unresponsive:
+        elif fact.reason == "unresponsive" and name not in self._unresponsive:
             harm = "was killed as unresponsive, and had left no probes unanswered"
         elif fact.reason == "revoked" and (is_given_up or not self._taken(fact)):
             harm = "was killed as revoked, and its resources had not been revoked"

@@ -278,7 +278,7 @@ class TuboServer:
             owner=owner,
             endpoint=self.process.endpoint,
             config=self._config,
-            list_targets=lambda: [ProbeTarget(master.app.name, self.machine.name, master.address)],
+            list_targets=lambda: [ProbeTarget(master.app.name, self.machine.name, master.address, is_master=True)],
             give_up=lambda _: self._run(self.core.give_up(master)),
         )
         prober.schedule()

@@ -43,6 +43,7 @@ from feitian_sim.pangu.redundancy import mask_of
 
 def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
     """Convert a committed log record to a trace fact."""
+    reported: tuple[str, str, str, int, int]
     match record:
         case FileCreated():
             reported = ("create", record.path, record.kind, -1, -1)
