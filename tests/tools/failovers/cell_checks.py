@@ -1,0 +1,134 @@
+"""The checks of a cell. Each takes finished runs and yields what is wrong; :func:`evaluate_cell` makes the runs."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from tests.support.paths import REPOSITORY
+from tests.tools.failovers.cell_runs import FAULT_ENDS_S, STALL_S, CellRun, is_disrupted, run_permanent, run_temporary
+from tests.tools.failovers.cells import Cell
+from tests.tools.failovers.oracle import Node
+
+#: The load that measures each workload of the documentation.
+LOADS = {
+    "Web pages that only compute": "pages",
+    "Database commits": "commits",
+    "Table requests": "rows",
+    "Object requests": "objects",
+    "File reads": "files",
+    "New jobs": "jobs",
+    "New queries": "queries",
+    "New VMs": "instances",
+}
+#: A load has recovered if no request is disrupted in this last part of a run. It has two arrivals of the rarest load.
+_RECOVERED_S = 25
+#: The lengths of runs with a permanent fault. The longer one is made only if needed, and outlasts Fuxi's probe timeout.
+_PERMANENT_DURATIONS_S = (180, 780)
+#: Elision may shift a reaction by the random part of an election timeout, or by a period of heartbeats and scans.
+_ELISION_TOLERANCE_S = 2
+_TABLE_WORKER = "fuxi.worker of ots"
+
+
+class Finding(NamedTuple):
+    """What is wrong with a run of ``scenario``."""
+
+    scenario: Node
+    cause: str
+    detail: str
+
+
+def read_documented_table(first_heading: str) -> list[dict[str, str]]:
+    """Return the rows of the table of ``control-planes.md`` that starts with this heading."""
+    text = (REPOSITORY / "docs/explanation/control-planes.md").read_text(encoding="utf-8")
+    (table,) = (block for block in text.split("\n\n") if block.startswith(f"| {first_heading} |"))
+    header, _, *body = [[cell.strip(" `*") for cell in line.strip("|").split("|")] for line in table.splitlines()]
+    return [dict(zip(header, row, strict=True)) for row in body]
+
+
+def list_documented_loads(cell: Cell) -> list[str]:
+    """Return the loads that the documentation says do not recover from the permanent fault of this cell."""
+    roles = {process.role for process in cell.processes}
+    return [
+        LOADS[workload]
+        for row in read_documented_table("Process")
+        if row["Process"] in roles and cell.fault in row["Permanent fault"].split(", ")
+        for workload in row["Workloads that stay disrupted"].split("; ")
+    ]
+
+
+def _describe(run: CellRun, load: str) -> str:
+    requests = run.requests[load]
+    disrupted = is_disrupted(requests)
+    span = f"from {requests.start_s[disrupted].min():.1f} s to {requests.end_s[disrupted].max():.1f} s"
+    return f"{disrupted.sum()} requests of {load} stall or fail {span}"
+
+
+def _list_unrecovered(run: CellRun) -> list[str]:
+    return run.list_disrupted(after_s=run.result.tables.duration_s - _RECOVERED_S)
+
+
+def check_hit(run: CellRun) -> Iterator[Finding]:
+    """A cell whose fault hits nothing tests nothing."""
+    tables = run.result.tables
+    if not tables.count("faults.started") or tables.count("faults.missed"):
+        yield Finding(run.scenario, "the fault hits nothing", "")
+
+
+def check_failovers(run: CellRun) -> Iterator[Finding]:
+    """No leader waits for the end of a fault of one machine."""
+    for name, start_s, end_s in run.list_vacancies_s():
+        if start_s < FAULT_ENDS_S - STALL_S < end_s:
+            yield Finding(run.scenario, "a leader is not replaced", f"{name} from {start_s:.1f} s to {end_s:.1f} s")
+
+
+def check_healing(run: CellRun) -> Iterator[Finding]:
+    """After a temporary fault, all loads recover and all systems are healthy."""
+    for load in _list_unrecovered(run):
+        yield Finding(run.scenario, "requests do not recover after the fault", _describe(run, load))
+    for diagnostic in run.result.health:
+        yield Finding(run.scenario, "a system does not heal after the fault", diagnostic.message)
+
+
+def check_tables_continue(cell: Cell, run: CellRun) -> Iterator[Finding]:
+    """Table requests do not stall while all table workers and their proxies run, whatever happens to their managers."""
+    carriers = (_TABLE_WORKER, f"kuafu.proxy beside {_TABLE_WORKER}")
+    if "rows" in run.list_disrupted() and not any(process.name.startswith(carriers) for process in cell.processes):
+        yield Finding(run.scenario, "healthy table workers stop serving", _describe(run, "rows"))
+
+
+def check_elision(elided: CellRun, explicit: CellRun) -> Iterator[Finding]:
+    """The systems react as early, and are away as long, with elided heartbeats as with explicit ones."""
+    found_s = elided.measure_reactions_s()
+    expected_s = explicit.measure_reactions_s()
+    for name in sorted({*found_s, *expected_s}):
+        if abs(found_s[name] - expected_s[name]) > _ELISION_TOLERANCE_S:
+            detail = f"{name} is {found_s[name]:.1f} s, but {expected_s[name]:.1f} s without elision"
+            yield Finding(elided.scenario, "elision changes the reaction", detail)
+
+
+def check_permanent(run: CellRun, documented: Collection[str]) -> Iterator[Finding]:
+    """Under a permanent fault, the early requests end, and all loads recover except for the ``documented`` ones."""
+    for load in _list_unrecovered(run):
+        requests = run.requests[load]
+        if (requests.in_flight & (requests.start_s < FAULT_ENDS_S)).any():
+            yield Finding(run.scenario, "a request never ends", _describe(run, load))
+        elif load not in documented:
+            yield Finding(run.scenario, "requests do not recover from a permanent fault", _describe(run, load))
+
+
+def evaluate_cell(cell: Cell) -> list[Finding]:
+    """Run a cell, and again without elision or with a permanent fault where that is needed. Return the findings."""
+    run = run_temporary(cell)
+    findings = [*check_hit(run), *check_failovers(run), *check_healing(run), *check_tables_continue(cell, run)]
+    if cell.tests_elision:
+        findings += check_elision(run, run_temporary(cell, elide=False))
+    disrupted = run.list_disrupted(after_s=FAULT_ENDS_S - STALL_S)
+    if disrupted:
+        for duration_s in _PERMANENT_DURATIONS_S:
+            run = run_permanent(cell, duration_s, continuing=disrupted)
+            unexplained = list(check_permanent(run, list_documented_loads(cell)))
+            if not unexplained:
+                break
+        findings += unexplained
+    return findings
