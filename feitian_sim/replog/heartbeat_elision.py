@@ -9,7 +9,9 @@ the heartbeats to such a member would keep the leader's proxy trying to connect,
 returns during a pause hears of its leader later. So that attempt is recreated when the member's machine is back.
 
 Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
-differ by that much. Elided heartbeats also keep their phase, where a write would postpone the next real one.
+differ by that much. Elided heartbeats also keep their phase, where a write would postpone the next real one. Real
+heartbeats to a machine that is down would end their connection every few seconds, and with it all other calls between
+the two machines. With elision, each of those calls waits for the whole of ``kuafu.keepalive``.
 """
 
 from __future__ import annotations

@@ -2,4 +2,7 @@
 
 ``storage`` and ``services`` draw long operations, ``oracle`` runs one with and without a failover of its master, and
 ``campaign`` is the command.
+
+``roles`` is a second command, which pauses, kills and crashes every role beside the workloads of ``platform.yaml``.
+``cells`` lists its faults, ``cell_runs`` runs one, and ``cell_checks`` checks the finished runs.
 """

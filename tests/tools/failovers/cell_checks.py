@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+from feitian_sim.kernel import SECOND
+from feitian_sim.kuafu import KuafuConfig
 from tests.support.paths import REPOSITORY
 from tests.tools.failovers.cell_runs import FAULT_ENDS_S, STALL_S, CellRun, is_disrupted, run_permanent, run_temporary
 from tests.tools.failovers.cells import Cell
@@ -14,6 +16,7 @@ from tests.tools.failovers.oracle import Node
 LOADS = {
     "Web pages that only compute": "pages",
     "Database commits": "commits",
+    "Reads from replicas": "balances",
     "Table requests": "rows",
     "Object requests": "objects",
     "File reads": "files",
@@ -23,10 +26,14 @@ LOADS = {
 }
 #: A load has recovered if no request is disrupted in this last part of a run. It has two arrivals of the rarest load.
 _RECOVERED_S = 25
-#: The lengths of runs with a permanent fault. The longer one is made only if needed, and outlasts Fuxi's probe timeout.
-_PERMANENT_DURATIONS_S = (180, 780)
-#: Elision may shift a reaction by the random part of an election timeout, or by a period of heartbeats and scans.
-_ELISION_TOLERANCE_S = 2
+#: The lengths of runs with a permanent fault. The longer one is made only if needed. It outlasts the longest default
+#: timeout, the 15 minutes after which a chunk server is dead, and then the cached locations and the calls of clients.
+_PERMANENT_DURATIONS_S = (180, 1140)
+#: Elision may shift an election or a detection by the random part of a timeout, or by a period of heartbeats and scans.
+_REACTION_TOLERANCE_S = 2
+#: An outage may include a call to a crashed machine. That call fails after ``kuafu.keepalive``, or earlier if lost
+#: heartbeats end its connection (see :mod:`feitian_sim.replog.heartbeat_elision`).
+_OUTAGE_TOLERANCE_S = KuafuConfig().keepalive / SECOND
 _TABLE_WORKER = "fuxi.worker of ots"
 
 
@@ -99,12 +106,16 @@ def check_tables_continue(cell: Cell, run: CellRun) -> Iterator[Finding]:
 
 def check_elision(elided: CellRun, explicit: CellRun) -> Iterator[Finding]:
     """The systems react as early, and are away as long, with elided heartbeats as with explicit ones."""
-    found_s = elided.measure_reactions_s()
-    expected_s = explicit.measure_reactions_s()
-    for name in sorted({*found_s, *expected_s}):
-        if abs(found_s[name] - expected_s[name]) > _ELISION_TOLERANCE_S:
-            detail = f"{name} is {found_s[name]:.1f} s, but {expected_s[name]:.1f} s without elision"
-            yield Finding(elided.scenario, "elision changes the reaction", detail)
+    for measure_s, tolerance_s in (
+        (CellRun.measure_reactions_s, _REACTION_TOLERANCE_S),
+        (CellRun.measure_outages_s, _OUTAGE_TOLERANCE_S),
+    ):
+        found_s = measure_s(elided)
+        expected_s = measure_s(explicit)
+        for name in sorted({*found_s, *expected_s}):
+            if abs(found_s.get(name, 0) - expected_s.get(name, 0)) > tolerance_s:
+                detail = f"{name} is {found_s.get(name, 0):.1f} s, but {expected_s.get(name, 0):.1f} s without elision"
+                yield Finding(elided.scenario, "elision changes the reaction", detail)
 
 
 def check_permanent(run: CellRun, documented: Collection[str]) -> Iterator[Finding]:

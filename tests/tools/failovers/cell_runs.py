@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Collection
 from dataclasses import dataclass
+from functools import cached_property
 
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.measures.incident import Effect
+from feitian_sim.kernel.measures.incident import Effect, Period
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import RunResult, build
@@ -60,19 +61,29 @@ class CellRun:
                 vacancies.append((name, start_s, tables.duration_s))
         return vacancies
 
+    @cached_property
+    def periods(self) -> tuple[Period, ...]:
+        """The periods that the systems report, such as outages."""
+        return build_timeline(self.result.tables).periods
+
     def measure_reactions_s(self) -> dict[str, float]:
-        """Return when the systems first detected a failure, and how long leaders and services were away in total."""
-        reactions_s: Counter[str] = Counter()
+        """Return the total time without each leader, and when each system first detected a failure."""
+        reactions_s: dict[str, float] = defaultdict(float)
         for name, start_s, end_s in self.list_vacancies_s():
             reactions_s[f"the time without a leader of {name}"] += end_s - start_s
-        for period in build_timeline(self.result.tables).periods:
-            state = f"'{period.system}: {period.state}'"
+        for period in self.periods:
             if period.effect is Effect.DETECTION:
-                reactions_s.setdefault(f"the first time of {state}", period.start_s)
-            elif period.effect in (Effect.LEADERLESS, Effect.OUTAGE):
-                end_s = self.result.tables.duration_s if period.end_s is None else period.end_s
-                reactions_s[f"the time in {state}"] += end_s - period.start_s
+                reactions_s.setdefault(f"the first time of '{period.system}: {period.state}'", period.start_s)
         return reactions_s
+
+    def measure_outages_s(self) -> dict[str, float]:
+        """Return the total time that each system reports to have been without a master, or in each kind of outage."""
+        outages_s: dict[str, float] = defaultdict(float)
+        for period in self.periods:
+            if period.effect in (Effect.LEADERLESS, Effect.OUTAGE):
+                end_s = self.result.tables.duration_s if period.end_s is None else period.end_s
+                outages_s[f"the time in '{period.system}: {period.state}'"] += end_s - period.start_s
+        return outages_s
 
 
 def is_disrupted(requests: LoadRequests) -> Column:

@@ -14,11 +14,15 @@ ecs: {}
 ots: {workers: 2, tables: [{name: usertable, records: 100, partitions: 2}]}
 oss: {servers: 2}
 odps: {tables: [{name: shops, file: scenarios/services/shops.csv}]}
-rds: {databases: [{name: orders, cores: 1, memory: 2GiB, replicas: 1, dataset: {kind: records}}]}
+rds:
+  databases:
+    - {name: orders, cores: 1, memory: 2GiB, dataset: {kind: records}}
+    - {name: bank, cores: 1, memory: 2GiB, standby: false, replicas: 2, dataset: {kind: bank}}
 ace: {applications: [{name: shop, instances: 1, pages: {home: {steps: [{kind: compute, time: 20ms}]}}}]}
 load:
   - {kind: web, name: pages, application: shop, processes: 1, arrival: &rate {kind: constant, rate: 0.5/s}}
   - {kind: rds-oltp, name: commits, database: orders, weights: {insert_record: 1}, arrival: *rate}
+  - {kind: rds-bank, name: balances, database: bank, clients: 1, operations: 1000, think: 2s, read: 0, transfer: 0, read_replica: 1}
   - {kind: ycsb, name: rows, workload: a, requestdistribution: uniform, arrival: *rate}
   - {kind: objects, name: objects, objects: 20, size: 50kB, arrival: *rate}
   - {kind: read, name: files, read_size: 64KiB, arrival: *rate}
