@@ -103,7 +103,7 @@ class FuxiCell:
         names = config.resources.dimensions.names
         capacities = [self.capacity_of(host.machine) for host in self.machines]
         self._sampling = sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
-        WorkerIsolation(datacenter, nuwa.group, self.machines)
+        WorkerIsolation(datacenter, self._kuafu, nuwa.group, self.machines)
         self._start()
         sim.probes.append(sampling.sample)
         sim.final_probes += (sampling.emit_accounting, sampling.emit_open)

@@ -275,6 +275,10 @@ class Kuafu:
         """Return the partition or link that blocks messages to the peer; empty if there is none."""
         return self._datacenter.network.obstacle(machine, peer)
 
+    def is_relaying(self, machine: Machine) -> bool:
+        """Whether the machine's proxy passes messages on, or none is needed; ground truth, for measurement only."""
+        return not self.config.proxies or self.proxies[machine.index].is_relaying
+
     def is_path_healthy(self, machine: Machine, peer: Machine) -> bool:
         """Whether the peer is up and the path to it has no fault."""
         network = self._datacenter.network

@@ -8,6 +8,8 @@ import pytest
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import RunResult, build, load_text
 from feitian_sim.scenario.platform.requests import find_requests
+from tests.tools.failovers.cell_runs import run_temporary
+from tests.tools.failovers.cells import FAULT_AT_S, find_cell
 
 pytestmark = pytest.mark.slow
 
@@ -78,3 +80,11 @@ def test_no_read_ends_while_all_proxies_are_paused() -> None:
     assert np.count_nonzero((reads.start_s > 5) & (reads.start_s < 13)) >= 7
     assert not reads.failed.any()
     assert (reads.end_s - reads.start_s)[reads.start_s > 25].max() < 0.1
+
+
+@pytest.mark.parametrize(
+    ("process", "state"), [("fuxi.worker of ots", "partitions unavailable"), ("ecs.host of shop", "VM down")]
+)
+def test_an_outage_starts_when_the_proxy_dies(process: str, state: str) -> None:
+    run = run_temporary(find_cell("kill", f"kuafu.proxy beside {process}"))
+    assert min(period.start_s for period in run.periods if period.state == state) == FAULT_AT_S

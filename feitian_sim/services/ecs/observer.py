@@ -9,6 +9,7 @@ import numpy as np
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kuafu import Kuafu
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.health import Condition
 from feitian_sim.runtime.status_facts import WorkersStatus
@@ -130,8 +131,9 @@ class HostObserver:
     Entries may be added to ``hosts`` later.
     """
 
-    def __init__(self, datacenter: DataCenter, hosts: Mapping[str, EcsHost]) -> None:
+    def __init__(self, datacenter: DataCenter, kuafu: Kuafu, hosts: Mapping[str, EcsHost]) -> None:
         self._sim = datacenter.sim
+        self._kuafu = kuafu
         self._network = datacenter.network
         self._hosts = hosts
         machines, count = datacenter.machines, min(_WITNESSES, len(datacenter.machines))
@@ -152,9 +154,11 @@ class HostObserver:
                 self._sim.emit(HostReachability(name, is_unreachable))
 
     def _is_unreachable(self, host: EcsHost) -> bool:
-        """Return whether a live host is paused, or reaches fewer than half of a fixed sample of running machines."""
+        """Return whether a live host is paused, lacks a working proxy, or reaches under half of a sample of machines."""
         if not host.daemon.alive or host.daemon.paused:
             return host.daemon.alive
+        if not self._kuafu.is_relaying(host.machine):
+            return True
         network, machine = self._network, host.machine
         reached = [
             network.connected(machine, witness)

@@ -111,7 +111,7 @@ class EcsCell:
         # The machines that are hosts or have been.
         self._opened: dict[str, EcsHost] = {}
         sim.probes.append(lambda: self.active_master.sample(sim))
-        observer = HostObserver(datacenter, self._opened)
+        observer = HostObserver(datacenter, context.kuafu, self._opened)
         for host in self.hosts.values():
             # A restart ends a pause.
             host.process.on_start.append(partial(observer.check_reachability, host.machine))
