@@ -12,6 +12,7 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.incident import Effect, Period
 from feitian_sim.kernel.measures.metric import Column
+from feitian_sim.kernel.units import parse_duration
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import RunResult, build
 from feitian_sim.scenario.platform.requests import find_requests
@@ -124,9 +125,15 @@ def run_temporary(cell: Cell, *, elide: bool = True) -> CellRun:
     return _run(scenario, elide=elide)
 
 
+def _shorten(load: Node) -> Node:
+    """Return the load with an end at about the time at which a temporary fault ends."""
+    if "operations" in load:
+        return load | {"operations": FAULT_ENDS_S * SECOND // parse_duration(load["think"])}
+    return load | {"stop": f"{FAULT_ENDS_S}s"}
+
+
 def run_permanent(cell: Cell, duration_s: int, continuing: Collection[str]) -> CellRun:
     """Run a cell with a fault that never ends. To save time, only the loads ``continuing`` run for the whole duration."""
     scenario = read_scenario() | {"duration": f"{duration_s}s", "faults": [cell.create_fault(None)]}
-    stop = {"stop": f"{FAULT_ENDS_S}s"}
-    scenario["load"] = [load if load["name"] in continuing else load | stop for load in scenario["load"]]
+    scenario["load"] = [load if load["name"] in continuing else _shorten(load) for load in scenario["load"]]
     return _run(scenario)
