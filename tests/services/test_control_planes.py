@@ -57,7 +57,7 @@ def test_every_declared_role_is_paused_killed_and_crashed() -> None:
 @pytest.mark.parametrize(
     ("fault", "process"),
     [
-        ("kill", "kuafu.proxy beside pangu.master as leader"),
+        ("kill", "kuafu.proxy beside shennong.master as leader"),
         ("kill", "fuxi.worker of jobs"),
         ("pause", "fuxi.jobmaster of ots"),
         ("kill", "fuxi.tubo beside fuxi.worker of ots"),
@@ -69,5 +69,5 @@ def test_requests_recover_from_the_fault_of_one_process(fault: str, process: str
 
 def test_an_elision_that_ignores_proxies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Endpoint, "_has_fault", lambda endpoint: endpoint.owner.paused)
-    cell = find_cell("kill", "kuafu.proxy beside shennong.master as leader")
+    cell = find_cell("kill", "kuafu.proxy beside pangu.master as leader")
     assert list(check_elision(run_temporary(cell), run_temporary(cell, elide=False)))

@@ -12,6 +12,7 @@ from tests.tools.failovers.cell_runs import FAULT_ENDS_S, STALL_S, CellRun, is_d
 from tests.tools.failovers.cells import Cell
 from tests.tools.failovers.oracle import Node
 
+PAGE = REPOSITORY / "docs/explanation/control-planes.md"
 #: The load that measures each workload of the documentation.
 LOADS = {
     "Web pages that only compute": "pages",
@@ -47,7 +48,7 @@ class Finding(NamedTuple):
 
 def read_documented_table(first_heading: str) -> list[dict[str, str]]:
     """Return the rows of the table of ``control-planes.md`` that starts with this heading."""
-    text = (REPOSITORY / "docs/explanation/control-planes.md").read_text(encoding="utf-8")
+    text = PAGE.read_text(encoding="utf-8")
     (table,) = (block for block in text.split("\n\n") if block.startswith(f"| {first_heading} |"))
     header, _, *body = [[cell.strip(" `*") for cell in line.strip("|").split("|")] for line in table.splitlines()]
     return [dict(zip(header, row, strict=True)) for row in body]

@@ -9,9 +9,10 @@ import argparse
 import re
 import sys
 from functools import partial
+from hashlib import sha256
 
 from tests.tools.campaign import Record, create_parser, print_cases, run_campaign, sum_cpu_minutes
-from tests.tools.failovers.cell_checks import evaluate_cell
+from tests.tools.failovers.cell_checks import PAGE, evaluate_cell
 from tests.tools.failovers.cells import Cell, list_cells, list_declared_roles
 from tests.tools.fuzz.campaign import write_finding
 from tests.tools.fuzz.cases import Case
@@ -43,7 +44,9 @@ def main(arguments: list[str] | None = None) -> int:
     options = parser.parse_args(arguments)
     cell_count = len(_select_cells(options.role))
     options.count = min(options.count or cell_count, cell_count)
-    records = run_campaign(options, partial(_run_cell, options), selection=options.role)
+    # The page decides what passes, so a change of it starts another log.
+    page_hash = sha256(PAGE.read_bytes()).hexdigest()[:6]
+    records = run_campaign(options, partial(_run_cell, options), selection=[*options.role, page_hash])
     print_cases(records, verbose=options.verbose)
     failed = sum(bool(record["cause"]) for record in records)
     print(f"{failed} of {len(records)} cells have findings; {sum_cpu_minutes(records):.1f} CPU minutes")
