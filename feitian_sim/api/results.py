@@ -16,6 +16,7 @@ from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
+from feitian_sim.experiments.runs.stored_requests import tabulate_requests
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.kernel.number_format import counted
@@ -70,6 +71,17 @@ class _Study(Displayed, reader.StudyFolder):
     def answer(self) -> str:
         """The summary as text, as the command prints it."""
         return format_summary(self._report)
+
+    @property
+    def requests(self) -> pd.DataFrame:
+        """The requests of all workloads in all runs, including the warm-up, as the table of workloads counts them.
+
+        The columns are ``variant`` (of a study), ``run``, ``workload``, ``operation``, ``start_s``, ``end_s``,
+        ``latency_s``, ``outcome`` (``succeeded``, ``failed``, ``dropped`` or ``open``) and ``weight``. The page "How an
+        incident is reported" defines them. Raises EnvironmentFailure if the facts were not kept, as by ``assess`` and
+        ``durability``, or have changed.
+        """
+        return tabulate_requests(self)
 
 
 class _Plotted(_Study):

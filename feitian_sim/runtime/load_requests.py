@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -23,6 +24,8 @@ from feitian_sim.kernel.measures.shortfall import mark_shortened
 _OVERDUE_FACTOR = 10
 #: Entries of ``run.unfinished`` that are not requests: the pause of a client, and a lock that is held.
 NOT_REQUESTS = ("", "hold")
+#: The operation of a request whose fact names none.
+_ANY_OP = "request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +117,8 @@ class LoadRequests:
         a failure. Pass tables ``with_bins`` to include histograms.
         """
         parts = []
+        # For each part, a function that returns its operations. Most callers do not need them.
+        ops: list[Callable[[], Column]] = []
         # The parts that are rows of histograms, by their index.
         bins: dict[int, Mapping[str, Column]] = {}
         for columns in map(tables.columns, kinds):
@@ -122,10 +127,12 @@ class LoadRequests:
                 failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
                 failed = _without_answers(tables, ended, failed)
                 parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
+                ops.append(partial(_read_ops, ended))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
         if dropped := rows(dropped_in_flight(tables), load=load):
             parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
+            ops.append(partial(np.full, len(parts[-1][0]), "", dtype=object))
             if "spread_s" in dropped:
                 bins[len(parts) - 1] = {**dropped, "simulated": dropped["weight"]}
         if unfinished := rows(tables.columns("run.unfinished"), load=load):
@@ -133,11 +140,15 @@ class LoadRequests:
             parts.append(
                 _part(np.repeat(unfinished["start_s"][own], unfinished["count"][own]), tables.duration_s, False, True)
             )
+            ops.append(partial(_read_open_ops, tables, select(unfinished, own)))
         if not any(len(part[0]) for part in parts):
             return None
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
-        _, loads, op = _part(start_s, load, "")
-        found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight)
+        _, loads = _part(start_s, load)
+        labels = Columns(
+            ("load", "op"), lambda name: loads if name == "load" else np.concatenate([read() for read in ops]), len(loads)
+        )
+        found = cls(tables, {}, labels, start_s, end_s, failed, in_flight)
         if not bins:
             return found
         weight, simulated, spread_s = (
@@ -302,6 +313,18 @@ class LoadRequests:
 
     def _loads(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
+
+
+def _read_ops(ended: Mapping[str, Column]) -> Column:
+    """Return the operation of each request that ended."""
+    return peek(ended, "op") if "op" in ended else np.full(row_count(ended), _ANY_OP, dtype=object)
+
+
+def _read_open_ops(tables: Tables, unfinished: Mapping[str, Column]) -> Column:
+    """Return the operation of each open request, under the name that it would have had after its end."""
+    kinds = unfinished["ends_as"]
+    without_op = [kind for kind in dict.fromkeys(kinds) if tables.columns(kind) and "op" not in tables.columns(kind)]
+    return np.repeat(np.where(among(kinds, without_op), _ANY_OP, unfinished["what"]), unfinished["count"])
 
 
 def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column) -> Column:

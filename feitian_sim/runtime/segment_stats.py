@@ -7,6 +7,7 @@ the time before the fault, nor against the time after the outage.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
@@ -38,6 +39,8 @@ class WindowStats:
     lower_bounds: tuple[str, ...] = ()
     #: The open requests that have outlasted every answered one, and a second. The others have no outcome yet.
     overdue: int = 0
+    #: Those of ``lower_bounds`` that also have an upper bound, each with that bound in seconds.
+    upper_bounds_s: tuple[tuple[str, float], ...] = ()
 
     @property
     def count(self) -> int:
@@ -52,7 +55,9 @@ class WindowStats:
     def latency(self, field: str) -> float | None:
         """Return the latency statistic ``field``, wrapped in ``AtLeast`` if it is only a lower bound."""
         value: float | None = getattr(self, field)
-        return AtLeast(value) if value is not None and field in self.lower_bounds else value
+        if value is None or field not in self.lower_bounds:
+            return value
+        return AtLeast(value, dict(self.upper_bounds_s).get(field, math.inf))
 
 
 def attribute_times_s(start_s: Floats, end_s: Floats, trigger_starts_s: Sequence[float]) -> Floats:
@@ -198,4 +203,9 @@ def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> Win
         max_s=float(values["max_s"]),
         lower_bounds=tuple(name for name, value in values.items() if isinstance(value, AtLeast)),
         overdue=int(np.count_nonzero(waiting_s > np.max(sample.ended, initial=1.0))),
+        upper_bounds_s=tuple(
+            (name, float(value.maximum))
+            for name, value in values.items()
+            if isinstance(value, AtLeast) and math.isfinite(value.maximum)
+        ),
     )

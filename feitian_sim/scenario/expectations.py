@@ -104,9 +104,9 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
         )
     metric, statistic = metrics.split(match["metric"])
     if metric.statistics and statistic is None:
-        raise ValueError(
-            f"{metric.id} has many values: say which, {metric.id}.mean or .p95 ({', '.join(metric.statistic_names)})"
-        )
+        statistics = metric.statistic_names
+        examples = " or .".join(statistics[:2] if metric.only_statistics else ("mean", "p95"))
+        raise ValueError(f"{metric.id} has many values: say which, {metric.id}.{examples} ({', '.join(statistics)})")
     if statistic is not None and not metric.statistics:
         raise ValueError(f"{metric.id} is a single value; leave .{statistic} out")
     name = metric.id if statistic is None else f"{metric.id}.{statistic}"

@@ -18,6 +18,7 @@ from feitian_sim.kernel.measures.metric import Metric
 from feitian_sim.kernel.settings.deferred import Deferred, placeholder
 from feitian_sim.operations import maintenance_config
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
+from feitian_sim.runtime.workload_metrics import WORKLOAD_METRICS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.custom import LoadReference
 from feitian_sim.workloads.hardware.config import FlowsLoad, RequestsLoad
@@ -72,7 +73,7 @@ def load_kinds(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[LoadKind
 def load_metrics(kinds: Iterable[LoadKind]) -> tuple[Metric, ...]:
     """The metrics of these kinds, from the lowest layer up. A metric that several kinds share is listed once."""
     by_layer = sorted(kinds, key=lambda kind: kind not in _GENERAL)
-    return (*METRICS, *{id(metric): metric for kind in by_layer for metric in kind.metrics}.values())
+    return (*METRICS, *WORKLOAD_METRICS, *{id(metric): metric for kind in by_layer for metric in kind.metrics}.values())
 
 
 def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:

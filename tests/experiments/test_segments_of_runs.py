@@ -242,7 +242,7 @@ def _list_compared(run: CheckedRun, *, has_equal_lengths: bool) -> dict[str, flo
     """Return the values that ``compare`` must derive from a run, without outages that it has not had."""
     values: dict[str, float | None] = {}
     if cells := run.table.compute_cells(list(range(len(run.rows)))):
-        values |= {"load.users.failed_count": cells.errors, "load.users.requests_per_s": cells.rate_per_s}
+        values |= {"workloads.failed_count[users]": cells.errors, "workloads.requests_per_s[users]": cells.rate_per_s}
     since = [index for index, row in enumerate(run.rows) if any(row.start_s >= fault.start_s for fault in run.triggers)]
     if cells := run.table.compute_cells(since):
         values |= {"load.users.incident_failed_count": cells.errors}

@@ -130,7 +130,7 @@ def test_a_sweep_has_each_value_at_its_own_point(tmp_path) -> None:
     scenario = create_queue(service="20ms", rate="100/s", limit=201, duration="10s")
     scenario["sweep"] = {"load[0].service": ["30ms", "5ms", "20ms"]}
     results = feitian_sim.load(feitian_sim.sweep(scenario, output=tmp_path, jobs=1).attrs["directory"])
-    requests = {"load.users.latency_s.p50": 100, "load.users.latency_s.p99": 198}
+    requests = {"workloads.latency_s[users].p50": 100, "workloads.latency_s[users].p99": 198}
     drawing = results.plot(panels=list(requests))
     for name, request in requests.items():
         services_s, latencies_s = read_curve(drawing, name, name, ("s", "s"))

@@ -63,8 +63,8 @@ def test_only_values_that_vary_have_a_panel_and_latencies_share_a_unit(tmp_path:
     """Arrivals do not depend on the service time, and no request fails."""
     results = sweep(QUEUE | {"sweep": {MEAN: ["100us", "200us", "4ms"]}}, tmp_path)
     drawing = results.plot()
-    panels = {row[0] for row in drawing.rows if row[0].startswith("load.")}
-    assert panels == {f"load.users.latency_s.{name}" for name in ("p50", "p99", "max")}
+    panels = {row[0] for row in drawing.rows if row[0].startswith("workloads.latency_s")}
+    assert panels == {f"workloads.latency_s[users].{name}" for name in ("p50", "p99", "max")}
     assert "Workload users: p50 latency (ms)" in list_texts(drawing)
     assert {axes.get_xlim()[0] for axes in drawing.axes if axes.lines} == {0}
     assert {axes.get_ylim()[0] for axes in drawing.axes if axes.get_yscale() == "linear"} == {0}
@@ -97,7 +97,7 @@ def test_show_chooses_the_panels_that_vary(tmp_path: Path):
 def test_a_comparison_has_bars_with_its_values_under_each_condition(tmp_path: Path):
     scenario = QUEUE | {"variants": CORES, "conditions": {"early": crash("2s"), "late": crash("6s")}}
     results = feitian_sim.compare(scenario, runs=1, output=tmp_path)
-    name = "load.users.latency_s.p50"
+    name = "workloads.latency_s[users].p50"
     drawing = results.plot("sweep", panels=name)
     expected = dict(results.values(name))
     assert {row[1]: row[4] for row in drawing.rows} == expected

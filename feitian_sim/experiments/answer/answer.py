@@ -16,21 +16,19 @@ from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
+from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.answer.text import describe_cluster, describe_storage
 from feitian_sim.experiments.results.confinement import child
-from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.phrases import format_list
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
-from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.model_support import list_batched
-from feitian_sim.scenario.platform.requests import requests_of
 
 #: With more segments, a report has no table of phases.
 MAX_SEGMENTS = 16
@@ -121,15 +119,9 @@ def answer_of(
 ) -> Answer:
     """Compute the key findings from the first run's folder and facts, and the metrics and shortfalls of all runs."""
     scenario = loaded.scenario
-    lookup = FactLookup(run_folder)
-    ended, binned = [(entry.load, entry.kind) for entry in lookup.requests()], lookup.binned()
     timeline = build_timeline(tables, scenario.used, scenario.cluster.disk_descriptions, scenario.faults)
     timeline = withhold_copy_times(timeline, tables, shortfalls)
-
-    def find_requests(name: str) -> LoadRequests | None:
-        kinds = [kind for load, kind in ended if load == name] or binned
-        return requests_of(tables, name, kinds, scenario.used, timeline.cuts_s)
-
+    find_requests = create_request_finder(run_folder, tables, scenario.used, timeline.cuts_s)
     loads = measure_loads(scenario, tables, timeline, find_requests, shortfalls)
     if len(timeline.segments) > MAX_SEGMENTS:
         loads = tuple(replace(load, segments=()) for load in loads)

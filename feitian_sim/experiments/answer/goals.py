@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import Category, Direction, Metric
+from feitian_sim.runtime.workload_metrics import explain_wrong_workload
+from feitian_sim.scenario import Scenario
+from feitian_sim.scenario.lint.loads import list_workload_names
 from feitian_sim.scenario.metrics import MetricTable, library
 
 
@@ -66,6 +70,14 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
         metric, statistic = table.split(name)
         values += main_values(metric) if statistic is None else [f"{metric.id}.{statistic}"]
     return tuple(dict.fromkeys(values))
+
+
+def check_workload(option: str, name: str, scenarios: Sequence[Scenario]) -> None:
+    """Raise ScenarioError if the metric ``name``, given with ``option``, needs a workload that no scenario has."""
+    metric, _ = library(scenarios[0].subsystems).split(name)
+    workloads = dict.fromkeys(workload for scenario in scenarios for workload in list_workload_names(scenario.load))
+    if problem := explain_wrong_workload(metric, list(workloads)):
+        raise ScenarioError(f"{option}: {problem}")
 
 
 def main_values(metric: Metric) -> list[str]:

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
 from feitian_sim.kernel.measures.incident import Effect, Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.measures.shortfall import Shortfall, add_withheld, find_shortfall, list_withheld_names
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
+from feitian_sim.runtime.workload_metrics import LATENCY, format_name, list_names, list_values, list_workloads
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load_kinds import load_kinds
@@ -91,3 +92,31 @@ def measure_loads(
             )
         )
     return tuple(results)
+
+
+def list_load_metrics(loads: Sequence[LoadResult]) -> dict[str, float]:
+    """Return the cells of the table of workloads as metric values, by name."""
+    values: dict[str, float] = {}
+    for load in loads:
+        if load.has_requests and not load.is_withheld:
+            values |= list_values(load.name, load.total)
+    return values
+
+
+def name_withheld_cells(scenario: Scenario, shortfall: Shortfall) -> Shortfall:
+    """Return the shortfall with the names of the metric values that it withholds in the table of workloads."""
+    names = []
+    for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
+        op = getattr(load, "kind", "")
+        if is_controller(load):
+            continue
+        if is_load_withheld([shortfall], name, op):
+            names += list_names(name)
+        elif is_tail_withheld([shortfall], op):
+            names.append(format_name(LATENCY, name, "p99"))
+    return add_withheld(shortfall, names)
+
+
+def list_table_workloads(values: Mapping[str, float], shortfalls: Sequence[Shortfall]) -> list[str]:
+    """Return the workloads in the table of a run with these metric values; those that are withheld come last."""
+    return list(dict.fromkeys(list_workloads([*values, *list_withheld_names(shortfalls)])))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from feitian_sim.kernel.measures.metric import Tables
+from feitian_sim.kernel.measures.metric import Tables, without_kind
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.runtime.limitations import select_names
 
@@ -15,13 +15,14 @@ _WEIGHT = "pangu.row_weight_count"
 #: The values that the batched model extrapolates from its sample of the requests.
 _REQUEST_COUNTS = (
     "pangu.*_latency_s.count pangu.*_latency_s.open pangu.operations_failed_count pangu.operations_open_count "
-    "pangu.degraded_reads_count workloads.dropped_count"
+    "pangu.degraded_reads_count workloads.dropped_count "
+    "workloads.requests_count workloads.failed_count workloads.unanswered_count"
 )
 
 
 def is_request_count(name: str) -> bool:
     """Return whether the value of this name is an estimate if requests were sampled."""
-    return bool(select_names([name], _REQUEST_COUNTS))
+    return bool(select_names([without_kind(name)], _REQUEST_COUNTS))
 
 
 def list_sampled_loads(run: Tables, values: Mapping[str, float]) -> tuple[str, ...]:

@@ -14,7 +14,7 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
-from feitian_sim.experiments.answer.goals import goal_of, value_names
+from feitian_sim.experiments.answer.goals import check_workload, goal_of, value_names
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.document import build_document, write_csv
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
@@ -86,6 +86,11 @@ class Compare(Sweep):
                 "assess one storage design with `feitian assess`"
             )
         _find_baseline(study, self.baseline)
+        scenarios = [variant.scenario for variant in (study.base, *study.variants.values())]
+        options = [("--objective", self.objective), ("--of", self.of), *(("--metric", name) for name in self.metrics)]
+        for option, name in options:
+            if name is not None:
+                check_workload(option, name, scenarios)
         return study
 
     def folder_name(self, study: Study) -> str:

@@ -20,6 +20,7 @@ from typing import Any
 from feitian_sim.kernel.errors import EnvironmentFailure
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
 from feitian_sim.kernel.measures.shortfall import Shortfall, drop_withheld
+from feitian_sim.runtime.workload_metrics import list_unknown_latencies
 
 SCHEMA_VERSION = 1
 #: The format of a results folder: the ``schema_version`` of its manifest and its plan. Raise it when a reader needs
@@ -56,9 +57,15 @@ class RunRecord:
 
 
 def list_reported(records: Sequence[RunRecord]) -> list[dict[str, float]]:
-    """Return the metrics of each run without those that any of them withholds, since a mean of the rest is biased."""
+    """Return the metrics of each run without those that any of them withholds, since a mean of the rest is biased.
+
+    The same holds for the latency of a workload of which no request succeeded in some run.
+    """
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
-    return [drop_withheld(record.metrics, shortfalls) if shortfalls else record.metrics for record in records]
+    reported = [drop_withheld(record.metrics, shortfalls) if shortfalls else record.metrics for record in records]
+    if unknown := {name for record in records for name in list_unknown_latencies(record.metrics)}:
+        return [{name: value for name, value in values.items() if name not in unknown} for values in reported]
+    return reported
 
 
 def check_format(folder: Path) -> Path:

@@ -149,6 +149,24 @@ class StudyFolder:
         blanks = {name: [""] for name in SEGMENT_COLUMNS if name not in texts}
         return pd.read_csv(path, dtype=dict.fromkeys(texts, str), keep_default_na=False, na_values=blanks)
 
+    def list_intact_runs(self) -> dict[Path, str]:
+        """Return the variant of each finished run, by its folder.
+
+        Raises EnvironmentFailure if no run was stored with its facts, or if a table of facts is missing or has changed.
+        """
+        self._files.check_folder()
+        for name in self.manifest.get("files", {}):
+            if Path(name).parent.name == "facts":
+                if not (path := confined(self.directory.absolute(), name)).is_file():
+                    raise EnvironmentFailure(f"{path} is missing: `feitian resume` simulates that run again")
+                self._check_hash(path)
+        runs = {folder: variant for folder, variant in self._variants.items() if (folder / "summary.json").is_file()}
+        if not runs:
+            raise EnvironmentFailure(
+                f"{self.directory} keeps no facts of single requests: use `feitian run`, `sweep` or `compare`"
+            )
+        return runs
+
     def _check_hash(self, path: Path) -> None:
         about = self.manifest.get("files", {}).get(path.relative_to(self.directory.absolute()).as_posix())
         if about and about["sha256"] != file_hash(path):

@@ -9,34 +9,19 @@ import csv
 from collections.abc import Mapping
 from pathlib import Path
 
-from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.answer.loads import measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.text import label_phases
 from feitian_sim.experiments.results.confinement import child, text_file
 from feitian_sim.experiments.results.reader import SEGMENT_COLUMNS, SEGMENTS_FILE
 from feitian_sim.experiments.runs.single_run import Done
-from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats
-from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.platform.requests import find_requests
 
 #: The values of a row, by column. A missing one is blank.
 SegmentRow = Mapping[str, object]
 
 
-def measure_segments(scenario: Scenario, done: Done) -> list[SegmentRow]:
+def list_segment_rows(done: Done) -> list[SegmentRow]:
     """Return a row for each segment of each load that records requests."""
-    if not scenario.load:
-        return []
-    tables = done.tables
-    shortfalls = done.record.shortfalls
-    timeline = build_timeline(tables, scenario.used, scenario.cluster.disk_descriptions)
-    timeline = withhold_copy_times(timeline, tables, shortfalls)
-
-    def find_own_requests(load: str) -> LoadRequests | None:
-        return find_requests(done.facts, tables, load, scenario.used, timeline.cuts_s)
-
-    labels = label_phases(timeline)
+    labels = label_phases(done.timeline)
     return [
         {
             "run": done.record.run,
@@ -46,9 +31,9 @@ def measure_segments(scenario: Scenario, done: Done) -> list[SegmentRow]:
             "in_force": text,
             **_list_values(stats),
         }
-        for load in measure_loads(scenario, tables, timeline, find_own_requests, shortfalls)
+        for load in done.loads
         if load.segments
-        for segment, text, stats in zip(timeline.segments, labels, load.segments, strict=True)
+        for segment, text, stats in zip(done.timeline.segments, labels, load.segments, strict=True)
     ]
 
 

@@ -7,12 +7,20 @@ from __future__ import annotations
 
 import gc
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from time import monotonic, process_time
 from typing import cast
 
+from feitian_sim.experiments.answer.incident import build_timeline
+from feitian_sim.experiments.answer.loads import (
+    LoadResult,
+    list_load_metrics,
+    measure_loads,
+    name_withheld_cells,
+    withhold_copy_times,
+)
 from feitian_sim.experiments.results.confinement import confined, remove
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -21,10 +29,12 @@ from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.jit.forecast import tracking_run
+from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.tracing.causes import Causes
-from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.platform.wiring import build
+from feitian_sim.scenario import Loaded, Scenario
+from feitian_sim.scenario.platform.requests import find_requests
+from feitian_sim.scenario.platform.wiring import RunResult, build
 
 #: CPU seconds of runs between garbage collections; a collection takes a tenth of a second or more.
 _FREE_AFTER_S = 2.0
@@ -44,6 +54,9 @@ class Done:
     tables: Tables
     #: Its event trace, if one was requested.
     recorder: EventRecorder | None = None
+    #: The statistics of its loads, and the timeline into whose segments they are divided; empty without loads.
+    loads: tuple[LoadResult, ...] = ()
+    timeline: Timeline = field(default_factory=Timeline)
 
 
 def run_once(
@@ -112,6 +125,7 @@ def run_once(
     ran.facts.compact()
     if recorder is not None:
         recorder.finish()
+    timeline, loads = _measure_loads(loaded.scenario, ran)
     record = RunRecord(
         run=run,
         digest=ran.digest,
@@ -119,11 +133,20 @@ def run_once(
         facts=platform.sim.facts.canonical_count,
         cpu_seconds=round(process_time() - cpu_s, 3),
         wall_seconds=round(monotonic() - wall_s, 3),
-        metrics=ran.metrics,
+        metrics=ran.metrics | list_load_metrics(loads),
         warmup_s=ran.tables.warmup_s,
         diagnostics=ran.diagnostics,
         violation=(str(ran.violation), *getattr(ran.violation, "__notes__", ())) if ran.violation else (),
-        shortfalls=ran.shortfalls,
+        shortfalls=tuple(name_withheld_cells(loaded.scenario, shortfall) for shortfall in ran.shortfalls),
     )
     _unfreed_s += record.cpu_seconds
-    return Done(record, ran.facts, ran.tables, recorder)
+    return Done(record, ran.facts, ran.tables, recorder, loads=loads, timeline=timeline)
+
+
+def _measure_loads(scenario: Scenario, ran: RunResult) -> tuple[Timeline, tuple[LoadResult, ...]]:
+    if not scenario.load:
+        return Timeline(), ()
+    timeline = build_timeline(ran.tables, scenario.used, scenario.cluster.disk_descriptions)
+    timeline = withhold_copy_times(timeline, ran.tables, ran.shortfalls)
+    find_own_requests = partial(find_requests, ran.facts, ran.tables, subsystems=scenario.used, cuts_s=timeline.cuts_s)
+    return timeline, measure_loads(scenario, ran.tables, timeline, find_own_requests, ran.shortfalls)

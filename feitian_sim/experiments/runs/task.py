@@ -23,7 +23,7 @@ from feitian_sim.experiments.results.utilisation import write_utilisation
 from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, staged_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
-from feitian_sim.experiments.runs.segments import measure_segments, write_segments
+from feitian_sim.experiments.runs.segments import list_segment_rows, write_segments
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
@@ -185,7 +185,7 @@ def run_task(task: Task) -> Outcome:
             if task.preset_keys:
                 loaded = replace(loaded, preset_keys=dict(task.preset_keys) | loaded.preset_keys)
             utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
-            segments = measure_segments(loaded.scenario, done)
+            segments = list_segment_rows(done)
             with wrapping_os_errors(task.folder), deferred():
                 write_utilisation(make_folder(staged.parent, staged.name), utilisation)
                 write_segments(staged, segments)

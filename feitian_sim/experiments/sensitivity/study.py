@@ -12,7 +12,7 @@ from dataclasses import replace
 from hashlib import blake2b
 from typing import ClassVar
 
-from feitian_sim.experiments.answer.goals import goal_of, part_of
+from feitian_sim.experiments.answer.goals import check_workload, goal_of, part_of
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
 from feitian_sim.experiments.results.summary import write_json
@@ -72,7 +72,8 @@ class Sensitivity(StudyKind):
                 f"--max-runs: give at least {needed}: {study.run_count} unchanged runs, and two for each key"
             )
         if self.metric is not None:
-            resolve_metric(study.base, self.metric)
+            scenarios = [variant.scenario for variant in (study.base, *study.variants.values())]
+            check_workload("--metric", resolve_metric(study.base, self.metric), scenarios)
         preset_keys = study.base.preset_keys if request.provenance is None else request.provenance.preset_keys
         study = replace(study, preset_keys=preset_keys)
         known = _merge(_list_unvaried(study)) if self.keys else {}

@@ -1,4 +1,4 @@
-"""Measures from the facts of a study's runs what no metric has: what occurred, and what each workload got.
+"""Measures from the facts of a study's runs what no metric has: what occurred, and what each workload got meanwhile.
 
 A mean over a whole run equates a deep, short dip with a shallow, long one. So each workload is also measured during
 the run's own repair, drain, rebalancing or rollout. Single phases are never paired, since they differ between runs.
@@ -17,11 +17,10 @@ from types import MappingProxyType
 
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.answer.loads import withhold_copy_times
-from feitian_sim.experiments.answer.requests import collect_loads
+from feitian_sim.experiments.answer.loads import list_table_workloads, withhold_copy_times
+from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.answer.text import get_system_name
-from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
-from feitian_sim.experiments.results.fact_lookup import FactLookup
+from feitian_sim.experiments.answer.withheld import COPY_TIMES
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel.measures.incident import Effect, Period, Segment, Timeline, Trigger
@@ -29,9 +28,8 @@ from feitian_sim.kernel.measures.metric import AtLeast, Category, Direction, Tab
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
+from feitian_sim.runtime.workload_metrics import LATENCY, REQUESTS, format_name
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.platform.requests import is_load_withheld
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: The title of the rows that count faults and operations, and that add up the periods of the systems.
@@ -78,8 +76,6 @@ class Quantity:
     label: str = ""
     #: Whether it counts requests, and so is an estimate if requests were sampled.
     counts_requests: bool = False
-    #: Whether it has a row only if it is above zero in some run.
-    needs_positive: bool = False
     #: The name of the subsystem whose state it measures, or empty.
     system: str = ""
     #: Whether it is the duration of background work. A run without that work has no value, since zero reads as instant.
@@ -151,24 +147,24 @@ def _measure_run(run: StoredRun, *, has_equal_lengths: bool) -> Iterator[_Measur
     yield from _measure_periods(timeline, tables.duration_s)
     for work, indices in _index_work(timeline).items():
         yield _measure_work(timeline, work, indices)
-    kinds: dict[str, str] = {}
-    if scenario:
-        for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
-            kinds[name] = getattr(load, "kind", "")
-    lookup = FactLookup(run.folder)
-    by_workload: dict[str, list[_Measurement]] = {name: [] for name in kinds}
-    for name, _, requests in collect_loads(tables, [*lookup.request_kinds(), *lookup.binned()], timeline.cuts_s):
-        if name in kinds or not scenario:
-            has_tail = not is_tail_withheld(run.record.shortfalls, kinds.get(name, ""))
-            by_workload[name] = list(
-                _measure_workload(name, requests, timeline, has_tail=has_tail, has_equal_lengths=has_equal_lengths)
-            )
-    for name, measurements in by_workload.items():
-        if is_load_withheld(run.record.shortfalls, name, kinds.get(name, "")):
-            for measurement in measurements or _Window(name, None).list_totals():
-                yield replace(measurement, is_withheld=True)
-        else:
-            yield from measurements
+    if not timeline.triggers and not _index_work(timeline):
+        return
+    find_requests = create_request_finder(run.folder, tables, scenario.used if scenario else SUBSYSTEMS, timeline.cuts_s)
+    shortfalls = run.record.shortfalls
+    for name in list_table_workloads(run.record.metrics, shortfalls):
+        if (requests := find_requests(name)) is None:
+            continue
+        is_withheld = find_shortfall(shortfalls, format_name(REQUESTS, name)) is not None
+        has_tail = find_shortfall(shortfalls, format_name(LATENCY, name, "p99")) is None
+        for measurement in _measure_workload(
+            name, requests, timeline, has_tail=has_tail, has_equal_lengths=has_equal_lengths
+        ):
+            yield replace(measurement, is_withheld=True) if is_withheld else measurement
+
+
+def format_workload_title(workload: str) -> str:
+    """Return the title of a workload's group of rows."""
+    return f"Workload {workload}"
 
 
 def _create_identifier(text: str) -> str:
@@ -236,12 +232,10 @@ def _measure_workload(
     name: str, requests: LoadRequests, timeline: Timeline, *, has_tail: bool, has_equal_lengths: bool
 ) -> Iterator[_Measurement]:
     segments = timeline.segments
-    whole_run = range(len(segments))
     trigger_s = min((trigger.start_s for trigger in timeline.triggers), default=inf)
-    since_trigger = [index for index in whole_run if segments[index].start_s >= trigger_s]
+    since_trigger = [index for index, segment in enumerate(segments) if segment.start_s >= trigger_s]
     by_work = _index_work(timeline)
-    total, since, *during = measure(requests, segments, [whole_run, since_trigger, *by_work.values()])
-    yield from _Window(name, total, has_tail=has_tail).list_totals()
+    since, *during = measure(requests, segments, [since_trigger, *by_work.values()])
     for work, stats in zip(by_work, during, strict=True):
         if stats is not None:
             window = _Window(name, stats, prefix=f"{work}_", when=f" during {work}", has_tail=has_tail)
@@ -258,40 +252,30 @@ def _measure_workload(
 
 @dataclass(frozen=True, slots=True)
 class _Window:
-    """The requests of a workload in a part of a run. ``stats`` is None if the workload was not active then."""
+    """The requests of a workload in a part of a run."""
 
     workload: str
-    stats: WindowStats | None
+    stats: WindowStats
     #: The part of the run in the name of a value, and in its label.
-    prefix: str = ""
-    when: str = ""
-    has_tail: bool = True
-
-    def list_totals(self) -> list[_Measurement]:
-        unanswered = self._create_count("unanswered", None, "total", self.stats.overdue if self.stats else 0)
-        return [
-            self.count_requests(),
-            self.count_failures(),
-            replace(unanswered, quantity=replace(unanswered.quantity, needs_positive=True)),
-            self.measure_rate(),
-            *map(self.measure_latency, ("p50", "p99", "max")),
-        ]
+    prefix: str
+    when: str
+    has_tail: bool
 
     def count_requests(self) -> _Measurement:
-        return self._create_count("requests", None, "total", self.stats.count if self.stats else 0)
+        return self._create_count("requests", None, "total", self.stats.count)
 
     def count_failures(self) -> _Measurement:
-        return self._create_count("failed", "lower", "failure", self.stats.errors if self.stats else 0)
+        return self._create_count("failed", "lower", "failure", self.stats.errors)
 
     def measure_rate(self) -> _Measurement:
         quantity = self._create_quantity("requests_per_s", "req/s", "1/s", better="higher", category="rate")
-        return _Measurement(quantity, self.stats.rate_per_s if self.stats else None)
+        return _Measurement(quantity, self.stats.rate_per_s)
 
     def measure_latency(self, statistic: str) -> _Measurement:
         label = f"{statistic} latency"
         quantity = self._create_quantity(f"latency_s.{statistic}", label, "s", better="lower", category="duration")
         stats = self.stats
-        if stats is None or not stats.count:
+        if not stats.count:
             return _Measurement(quantity, None)
         # A mean that left out a run without a success would look too good.
         is_withheld = not stats.succeeded or (statistic == "p99" and not self.has_tail)
@@ -306,4 +290,4 @@ class _Window:
     ) -> Quantity:
         label += self.when
         goal = Goal(f"load.{self.workload}.{self.prefix}{name}", f"{self.workload}: {label}", better, category)
-        return Quantity(goal=goal, unit=unit, group=f"Workload {self.workload}", label=label)
+        return Quantity(goal=goal, unit=unit, group=format_workload_title(self.workload), label=label)

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from feitian_sim.experiments.answer.loads import list_table_workloads
 from feitian_sim.experiments.answer.simulated_share import is_request_count
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.answer.text import explain_system, get_system_title
-from feitian_sim.experiments.sweep.measurements import Measurements, StoredRun
+from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE, Measurements, StoredRun, format_workload_title
 from feitian_sim.runtime.subsystem import building_order
+from feitian_sim.runtime.workload_metrics import FAILED, FAILED_RATIO, LATENCY, RATE, REQUESTS, UNANSWERED, format_name
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -35,6 +37,8 @@ def list_table_rows(
     runs: Sequence[StoredRun], measurements: Measurements, requested: Sequence[str] = ()
 ) -> tuple[TableRow, ...]:
     """Return the rows that any variant has: the Summary with the ``requested`` values, the timeline and the workloads."""
+    workload_rows = _list_workload_rows(runs, requested)
+    in_workloads = {row.name for row in workload_rows}
     rows = [
         TableRow(
             group=value.group,
@@ -43,14 +47,14 @@ def list_table_rows(
             counts_requests=is_request_count(value.name),
             note=value.note,
         )
-        for value in _select_summary(runs, requested)
+        for value in _select_summary(runs, [name for name in requested if name not in in_workloads])
     ]
     titles = {row.group for row in rows}
-    measured = [values for by_run in measurements.values.values() for values in by_run.values()]
+    measured_rows = []
     for name, quantity in measurements.quantities.items():
-        if quantity.group and (not quantity.needs_positive or any(values.get(name) for values in measured)):
+        if quantity.group:
             is_new_system = quantity.system and get_system_title(quantity.system) not in titles
-            rows.append(
+            measured_rows.append(
                 TableRow(
                     group=quantity.group,
                     name=name,
@@ -60,7 +64,39 @@ def list_table_rows(
                     note=explain_system(quantity.system) if is_new_system else "",
                 )
             )
-    return tuple(rows)
+    details = [*workload_rows, *measured_rows]
+    groups = list(dict.fromkeys((TIMELINE_TITLE, *(row.group for row in details))))
+    return (*rows, *sorted(details, key=lambda row: groups.index(row.group)))
+
+
+def _list_workload_rows(runs: Sequence[StoredRun], requested: Sequence[str]) -> list[TableRow]:
+    """Return the rows of each workload's metrics."""
+    workloads = [name for run in runs for name in list_table_workloads(run.record.metrics, run.record.shortfalls)]
+    rows = []
+    for workload in dict.fromkeys(workloads):
+        labels = {
+            format_name(REQUESTS, workload): "requests",
+            format_name(FAILED, workload): "failed",
+        }
+        if (name := format_name(FAILED_RATIO, workload)) in requested:
+            labels[name] = "share failed"
+        name = format_name(UNANSWERED, workload)
+        if name in requested or any(run.record.metrics.get(name) for run in runs):
+            labels[name] = "unanswered"
+        labels[format_name(RATE, workload)] = "req/s"
+        for statistic in LATENCY.statistic_names:
+            labels[format_name(LATENCY, workload, statistic)] = f"{statistic} latency"
+        rows += [
+            TableRow(
+                group=format_workload_title(workload),
+                name=name,
+                label=label,
+                is_summary=False,
+                counts_requests=is_request_count(name),
+            )
+            for name, label in labels.items()
+        ]
+    return rows
 
 
 def _select_summary(runs: Sequence[StoredRun], requested: Sequence[str]) -> Sequence[SummaryValue]:

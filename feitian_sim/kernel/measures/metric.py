@@ -531,14 +531,14 @@ def without_kind(name: str) -> str:
 
 def kind_of(name: str) -> str:
     """The machine kind or fault kind that a metric is restricted to; empty for all."""
-    return name.partition("[")[2].partition("]")[0]
+    return name.partition("[")[2].rpartition("]")[0]
 
 
 @dataclass(frozen=True, slots=True)
 class Kinds:
     """A breakdown of a metric by machine kind or fault kind, in addition to its overall value."""
 
-    #: Kinds of what: ``machine`` or ``fault``.
+    #: Kinds of what: ``machine``, ``module``, ``fault`` or ``workload``.
     what: str
     #: The tables for each kind in a run, by its name; empty when there is none.
     tables: Callable[[Tables], Mapping[str, Tables]]
@@ -581,6 +581,8 @@ class Metric:
     statistics: bool = False
     #: Whether the 99.9th percentile is among the statistics.
     tail: bool = False
+    #: The statistics that it has, if not all.
+    only_statistics: tuple[str, ...] = ()
     #: Its breakdown by kind: ``hardware.disk_use_ratio[new]`` covers the machines of the kind ``new``.
     kinds: Kinds | None = None
     #: The optional keys of a subsystem's section without which there is nothing to measure: ``pangu.survey``.
@@ -591,6 +593,8 @@ class Metric:
         """The names of the metric's statistics; empty for a single-valued metric."""
         if not self.statistics:
             return ()
+        if self.only_statistics:
+            return self.only_statistics
         left_out = (() if self.unit == "s" else _OF_DURATIONS) + (() if self.tail else ("p999",))
         return tuple(name for name in STATISTICS if name not in left_out)
 

@@ -64,9 +64,30 @@ def read_shortfalls(tables: Tables) -> tuple[Shortfall, ...]:
 def find_shortfall(shortfalls: Iterable[Shortfall], *names: str) -> Shortfall | None:
     """Return the first shortfall that withholds one of the values ``names``; None if all are reported."""
     for shortfall in shortfalls:
-        if any(fnmatchcase(without_kind(name), pattern) for name in names for pattern in shortfall.metrics.split()):
+        if any(_is_match(name, pattern) for name in names for pattern in shortfall.metrics.split()):
             return shortfall
     return None
+
+
+def _is_match(name: str, pattern: str) -> bool:
+    """A pattern without a kind in brackets matches the values of all kinds."""
+    return _encode(name) == pattern if "[" in pattern else fnmatchcase(without_kind(name), pattern)
+
+
+def _encode(name: str) -> str:
+    """Spaces separate the names in a shortfall, but may occur in the name of a workload."""
+    return name.replace(" ", "%20")
+
+
+def list_withheld_names(shortfalls: Iterable[Shortfall]) -> list[str]:
+    """Return the names and patterns of the withheld values."""
+    return [name.replace("%20", " ") for shortfall in shortfalls for name in shortfall.metrics.split()]
+
+
+def add_withheld(shortfall: Shortfall, names: Iterable[str]) -> Shortfall:
+    """Return a shortfall that also withholds the values ``names``."""
+    metrics = " ".join([*shortfall.metrics.split(), *map(_encode, names)])
+    return Shortfall(key=shortfall.key, reason=shortfall.reason, metrics=metrics, load=shortfall.load)
 
 
 def drop_withheld(values: Mapping[str, float], shortfalls: Iterable[Shortfall]) -> dict[str, float]:

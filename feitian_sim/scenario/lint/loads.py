@@ -12,6 +12,7 @@ from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.runtime.custom_classes import short_kind
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.load_kinds import KINDS, kind_of
+from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.paced_config import Load, ShapedLoad
 
@@ -31,6 +32,11 @@ def load_names(loads: Sequence[Any]) -> list[str]:
         number = 1 + sum(1 for earlier in loads[: len(names)] if _unnamed(earlier) == kind)
         names.append(kind if number == 1 else f"{kind}-{number}")
     return names
+
+
+def list_workload_names(loads: Sequence[Any]) -> list[str]:
+    """Return the names of the loads that may have requests, which controllers have not."""
+    return [name for name, load in zip(load_names(loads), loads, strict=True) if not is_controller(load)]
 
 
 def check_load(

@@ -24,12 +24,13 @@ from feitian_sim.operations.rules import check_operation, racks_left, removed_se
 from feitian_sim.pangu.lint.spread import rule_of, wants_racks, widest_group
 from feitian_sim.runtime.lint import KeyPath, LintRule, shortened
 from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.workload_metrics import BY_WORKLOAD, explain_wrong_workload
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.lint.batched_limits import list_simulated, simulates_role
 from feitian_sim.scenario.lint.check_section import check_is_possible
 from feitian_sim.scenario.lint.ineffective_options import options_have_an_effect
-from feitian_sim.scenario.lint.loads import check_load, missing_files
+from feitian_sim.scenario.lint.loads import check_load, list_workload_names, missing_files
 from feitian_sim.scenario.lint.locations import clients_have_machines, first_leaders_have_machines
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.model_support import models_run_everything
@@ -425,7 +426,12 @@ def _unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]
     if missing := _missing(partial_scenario, metric):
         message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
         yield f"{message}; `feitian explain {missing[0]}` says what to write"
-    if problem := _kind_problem(partial_scenario, name):
+    if metric.kinds is BY_WORKLOAD:
+        if partial_scenario.is_valid(("load",)) and (
+            problem := explain_wrong_workload(metric, list_workload_names(scenario.load))
+        ):
+            yield problem
+    elif problem := _kind_problem(partial_scenario, name):
         yield problem
 
 

@@ -126,7 +126,7 @@ def test_a_sweep_draws_each_row_that_differs(queue: Path, tmp_path: Path, capsys
     assert invoke(["sweep", str(queue), *axes, "--runs", "2", "-o", str(tmp_path), "-q"]) == ExitCode.DONE
     (folder,) = tmp_path.glob("*-sweep")
     table = next(section for section in build_report(folder).sections if isinstance(section, Table))
-    equal = {"faults.injected_count", "load.requests.requests_count", "load.requests.failed_count"}
+    equal = {"faults.injected_count", "workloads.requests_count[requests]", "workloads.failed_count[requests]"}
     (path,) = tmp_path.glob("*/figures/sweep.csv")
     rows = list(csv.DictReader(path.read_text(encoding="utf-8").splitlines()))
     assert {row["panel"] for row in rows} == set(table.metrics) - equal

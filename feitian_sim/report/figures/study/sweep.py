@@ -25,6 +25,7 @@ from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.measures.metric import without_kind
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.data.run_data import read_document
@@ -193,7 +194,7 @@ def _varies(study: Compared, by_point: Mapping[Point, VariantValue], unit: str, 
 
 def _name_quantity(row: VariantRow) -> str:
     """Return ``latency_s`` for any statistic of a latency, and so on for other distributions; otherwise the unit."""
-    distribution = re.search(r"([a-z]+_s)\.(mean|min|max|p[\d.]+)$", row.definition.name)
+    distribution = re.search(r"([a-z]+_s)\.(mean|min|max|p[\d.]+)$", without_kind(row.definition.name))
     return distribution[1] if distribution and row.unit == "s" else row.unit
 
 

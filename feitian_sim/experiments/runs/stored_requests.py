@@ -1,0 +1,123 @@
+"""The requests of each workload of a stored run, as the table of workloads counts them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from enum import IntEnum
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from feitian_sim.experiments.answer.loads import list_table_workloads
+from feitian_sim.experiments.answer.requests import create_request_finder
+from feitian_sim.experiments.results.reader import SEGMENTS_FILE, StudyFolder
+from feitian_sim.experiments.runs.run_folder import read_record, stored_tables
+from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.measures.metric import Column, Floats
+from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.workload_metrics import list_workloads
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+class RequestOutcome(IntEnum):
+    """How a request ended. The DataFrame has the names in lower case."""
+
+    SUCCEEDED = 0
+    FAILED = 1
+    #: The workload did not start it, because too many of its requests were in flight.
+    DROPPED = 2
+    #: It had not ended when the run did.
+    OPEN = 3
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WorkloadRequests:
+    """The requests of one workload in a whole run, including the warm-up, as parallel arrays in no particular order."""
+
+    workload: str
+    #: Whether the workload's statistics are withheld, because too few of its requests were simulated.
+    is_withheld: bool
+    #: Empty for a dropped arrival.
+    operation: Column
+    start_s: Floats
+    #: NaN for an open request.
+    end_s: Floats
+    #: The time until the request ended, whatever its outcome; for an open request, until the run ended.
+    latency_s: Floats
+    #: Values of :class:`RequestOutcome`.
+    outcome: Column
+    #: The number of requests that a row stands for; above 1 only in the batched model.
+    weight: Column
+
+
+def read_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> Iterator[WorkloadRequests]:
+    """Yield the requests of each row of a run's table of workloads, one workload at a time.
+
+    The histograms of the batched model are also divided at ``cuts_s``. Raises EnvironmentFailure if the folder does not
+    hold a finished run with its facts.
+    """
+    record = read_record(run_folder)
+    if record is None or not (run_folder / "facts").is_dir():
+        raise EnvironmentFailure(f"{run_folder} has no finished run with its facts: run the scenario again")
+    workloads = list_table_workloads(record.metrics, record.shortfalls)
+    if not workloads and (run_folder / SEGMENTS_FILE).is_file():
+        raise EnvironmentFailure(f"{run_folder} is from an older version of feitian: run the scenario again")
+    duration_s = json.loads((run_folder / "summary.json").read_bytes())["duration_s"]
+    tables = stored_tables(run_folder, duration_s, record.warmup_s)
+    find_requests = create_request_finder(run_folder, tables, SUBSYSTEMS, cuts_s)
+    measured = list_workloads(record.metrics)
+    for workload in workloads:
+        if (requests := find_requests(workload)) is not None:
+            yield _describe_requests(workload, requests, is_withheld=workload not in measured)
+        elif workload in measured:
+            raise EnvironmentFailure(f"{run_folder} lacks the facts of the workload {workload}: run the scenario again")
+
+
+def _describe_requests(workload: str, requests: LoadRequests, *, is_withheld: bool) -> WorkloadRequests:
+    requests = requests.count_rejections_as_failures()
+    operation = requests.op
+    outcome = np.full(len(operation), RequestOutcome.SUCCEEDED, dtype=np.int8)
+    outcome[requests.failed] = RequestOutcome.FAILED
+    outcome[requests.failed & (operation == "")] = RequestOutcome.DROPPED
+    outcome[requests.in_flight] = RequestOutcome.OPEN
+    return WorkloadRequests(
+        workload=workload,
+        is_withheld=is_withheld,
+        operation=operation,
+        start_s=requests.start_s,
+        end_s=np.where(requests.in_flight, np.nan, requests.end_s),
+        latency_s=requests.end_s - requests.start_s,
+        outcome=outcome,
+        weight=requests.weights(np.ones(len(outcome), dtype=np.bool_)).astype(np.int64),
+    )
+
+
+def tabulate_requests(study: StudyFolder) -> pd.DataFrame:
+    """Return the requests of all runs of a study. Raises EnvironmentFailure if their facts are missing or changed."""
+    import pandas as pd
+
+    outcome_names = np.array([outcome.name.lower() for outcome in RequestOutcome], dtype=object)
+    frames = []
+    for folder, variant in study.list_intact_runs().items():
+        for requests in read_workload_requests(folder):
+            columns = {
+                "variant": variant,
+                "run": int(folder.name.removeprefix("run=")),
+                "workload": requests.workload,
+                "operation": requests.operation,
+                "start_s": requests.start_s,
+                "end_s": requests.end_s,
+                "latency_s": requests.latency_s,
+                "outcome": outcome_names[requests.outcome],
+                "weight": requests.weight,
+            }
+            frames.append(pd.DataFrame(columns).sort_values("start_s", kind="stable"))
+    names = ["variant", "run", "workload", "operation", "start_s", "end_s", "latency_s", "outcome", "weight"]
+    table = pd.concat(frames, ignore_index=True) if frames else pd.DataFrame(columns=names)
+    return table.drop(columns="variant") if study.is_single else table
