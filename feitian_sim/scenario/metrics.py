@@ -95,9 +95,7 @@ class MetricTable:
         metric, statistic = self.split(without_kind(name))
         if metric.kinds is None:
             known = shortened([other.id for other in self if other.kinds is not None])
-            raise ValueError(
-                f"{metric.id} is not measured for single kinds of machines or faults (but: {known})"
-            )
+            raise ValueError(f"{metric.id} is not measured for single kinds of machines or faults (but: {known})")
         return metric.of_kind(kind_of(name)), statistic
 
     def _unknown(self, name: str) -> str:

@@ -234,7 +234,8 @@ def _check_curve(run: CheckedRun) -> None:
 
 
 _CHECKED = re.compile(
-    r"(outage|incident)\..*|load\.users\.(incident_.*|repair_(requests_per_s|latency_s\.p99)|failed_count|requests_per_s)"
+    r"(outage|incident)\..*|load\.users\.(incident_.*|repair_(requests_per_s|latency_s\.p99))"
+    r"|workloads\.(failed_count|requests_per_s)\[users\]"
 )
 
 
@@ -266,11 +267,10 @@ def _check_comparison(runs: list[CheckedRun]) -> None:
     comparison = compare_results([run.results.directory for run in runs])
     for label, run in zip(comparison.labels, runs, strict=True):
         (values,) = comparison.runs[label].values()
-        compared = {name: values[name] for name in comparison.derived if name in values}
         expected = _list_compared(run, has_equal_lengths=runs[0].duration_s == runs[1].duration_s)
         expected = {name: 0.0 for name in comparison.derived if name.startswith("outage.")} | expected
         # The oracle has no rule for the other values, which the tests of the table of variants check.
-        compared = {name: value for name, value in compared.items() if _CHECKED.fullmatch(name)}
+        compared = {name: value for name, value in values.items() if _CHECKED.fullmatch(name)}
         assert compared == pytest.approx(expected)
 
 

@@ -24,8 +24,7 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator, NullForm
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
-from feitian_sim.kernel.measures.metric import AtLeast
-from feitian_sim.kernel.measures.metric import without_kind
+from feitian_sim.kernel.measures.metric import AtLeast, without_kind
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.data.run_data import read_document
