@@ -196,16 +196,19 @@ def test_only_a_latency_that_a_failure_could_raise_has_no_upper_bound():
 
 
 @pytest.mark.slow
-def test_the_metrics_of_a_withheld_workload_are_withheld(tmp_path: Path):
-    rare = _create_load("read", "rare", "0.05/s", read_size="64KiB")
-    scenario = BATCHED | {"load": [*BATCHED["load"], rare], "expect": ["workloads.failed_count[rare] == 0"], "faults": []}
-    (tmp_path / "rare.yaml").write_text(json.dumps(scenario), encoding="utf-8")
-    loaded = load_scenario(tmp_path / "rare.yaml")
+@pytest.mark.parametrize(("budget", "reported_count"), [(50, 0), (300, 7)])
+def test_the_metrics_of_a_small_sample_are_withheld(budget: int, reported_count: int, tmp_path: Path):
+    """Any statistic needs a sample of 100 requests, and a p99 needs 500."""
+    name = "workloads.latency_s[users].p99"
+    pangu = BATCHED["pangu"] | {"request_budget": budget}
+    scenario = BATCHED | {"pangu": pangu, "expect": [f"{name} < 1s"], "faults": []}
+    (tmp_path / "small.yaml").write_text(json.dumps(scenario), encoding="utf-8")
+    loaded = load_scenario(tmp_path / "small.yaml")
     record = run_once(loaded, 0, ProgressReporter(None, 1, 240), may_refine=False).record
-    assert [name for name in record.metrics if "[rare]" in name] == []
-    assert "workloads.latency_s[users].p50" in list_reported([record])[0]
+    assert name not in record.metrics
+    assert sum("[users]" in reported for reported in list_reported([record])[0]) == reported_count
     assert "request_budget" in evaluated(loaded.expectations, [record])[0].withheld
-    assert list_table_workloads(record.metrics, record.shortfalls) == ["users", "rare"]
+    assert list_table_workloads(record.metrics, record.shortfalls) == ["users"]
 
 
 @pytest.mark.slow
