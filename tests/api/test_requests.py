@@ -196,19 +196,34 @@ def test_only_a_latency_that_a_failure_could_raise_has_no_upper_bound():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("budget", "reported_count"), [(50, 0), (300, 7)])
-def test_the_metrics_of_a_small_sample_are_withheld(budget: int, reported_count: int, tmp_path: Path):
-    """Any statistic needs a sample of 100 requests, and a p99 needs 500."""
-    name = "workloads.latency_s[users].p99"
-    pangu = BATCHED["pangu"] | {"request_budget": budget}
-    scenario = BATCHED | {"pangu": pangu, "expect": [f"{name} < 1s"], "faults": []}
+def test_the_metrics_of_a_small_sample_are_withheld(tmp_path: Path):
+    """The budget covers a few percent of the requests, so the sample of ``rare`` is far below the 100 that it needs."""
+    name = "workloads.failed_count[rare]"
+    loads = [*BATCHED["load"], _create_load("read", "rare", "3/s", read_size="64KiB")]
+    pangu = BATCHED["pangu"] | {"request_budget": 1000}
+    scenario = BATCHED | {"pangu": pangu, "load": loads, "expect": [f"{name} == 0"], "faults": []}
     (tmp_path / "small.yaml").write_text(json.dumps(scenario), encoding="utf-8")
     loaded = load_scenario(tmp_path / "small.yaml")
     record = run_once(loaded, 0, ProgressReporter(None, 1, 240), may_refine=False).record
-    assert name not in record.metrics
-    assert sum("[users]" in reported for reported in list_reported([record])[0]) == reported_count
+    assert [reported for reported in record.metrics if "[rare]" in reported] == []
+    assert "workloads.failed_count[users]" in list_reported([record])[0]
     assert "request_budget" in evaluated(loaded.expectations, [record])[0].withheld
-    assert list_table_workloads(record.metrics, record.shortfalls) == ["users"]
+    assert list_table_workloads(record.metrics, record.shortfalls) == ["users", "rare"]
+
+
+@pytest.mark.slow
+def test_a_custom_workload_has_its_requests(scenarios: Path, tmp_path: Path):
+    load = {
+        "kind": f"{scenarios}/plugins/optimistic_updates.py:OptimisticUpdates",
+        "name": "users",
+        "clients": 4,
+        "compute": "20ms",
+    }
+    results = feitian_sim.run(
+        {"name": "own", "duration": "8s", "cluster": _CLUSTER, "nuwa": {}, "load": [load]}, output=tmp_path
+    )
+    assert len(results.requests)
+    _check_table(results)
 
 
 @pytest.mark.slow
