@@ -125,5 +125,5 @@ def collect_curves(result: RunResult) -> dict[str, Curves]:
 
 def collect_answer(loaded: Loaded, result: RunResult) -> answer.Answer:
     """Return the summary's timeline and table of loads."""
-    with patch.object(answer, "FactLookup", lambda _: _build_lookup(result)):
+    with patch("feitian_sim.experiments.answer.requests.FactLookup", lambda _: _build_lookup(result)):
         return answer.answer_of(loaded, Path(), result.tables, {})
