@@ -15,6 +15,8 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.answer.answer import answer_of
+from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EnvironmentFailure, FactTables
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.measures import columns, intervals, metric, tables
@@ -57,9 +59,8 @@ def test_results_do_not_depend_on_the_flush_size(tmp_path: Path, monkeypatch: py
     for size in (10**9, 7, 100):
         monkeypatch.setattr(tables, "FLUSH_FACTS", size)
         results = feitian_sim.run(SCENARIO, output=tmp_path / str(size), figures=False)
-        in_memory = feitian_sim.scenario.build(
-            feitian_sim.scenario.load(results.directory / "scenario.resolved.yaml")
-        ).run()
+        loaded = feitian_sim.scenario.load(results.directory / "scenario.resolved.yaml")
+        in_memory = run_once(loaded, 0, ProgressReporter(None, 1, 1)).record
         assert len(results.table("pangu.operation")) > 200
         assert (in_memory.digest, in_memory.metrics) == (results.digest, results.metrics)
         found.append(_files(results.directory))
