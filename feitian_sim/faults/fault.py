@@ -198,6 +198,8 @@ class Fault(StrictModel):
     isolates: ClassVar[bool] = False
     #: Whether it acts on replies as they are sent. Without a delay, ``when`` injects it within the step that fires it.
     intercepts_replies: ClassVar[bool] = False
+    #: Whether an injection can be done before its duration is over, or without one. It then calls ``context.finish``.
+    finishes: ClassVar[bool] = False
 
     name: str | None = Field(
         default=None, description="Identity in facts and draws; default f<position>-<kind>.", min_length=1

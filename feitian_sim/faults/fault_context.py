@@ -12,7 +12,7 @@ from feitian_sim.faults.facts import FaultMissed
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.overlapping_faults import Holds, Stack
 from feitian_sim.hardware import Daemon, DataCenter, Disk, Machine
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, noop
 from feitian_sim.kuafu.call import Request
 from feitian_sim.kuafu.rpc import Kuafu
 
@@ -72,6 +72,8 @@ class FaultContext:
     injector: FaultyMessages | None = None
     #: The fault that is being injected at this moment: its identity in facts.
     injecting: str = ""
+    #: Ends the injection that is being made at this moment. A fault that finishes by itself keeps it, to call it later.
+    finish: Callable[[], None] = noop
 
     def __post_init__(self) -> None:
         self._places = places(self.datacenter.config, {})

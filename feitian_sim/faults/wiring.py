@@ -241,7 +241,7 @@ class InstalledFault:
             self._sim.call_later(when.delay, self._inject_triggered, found)
 
     def _inject_triggered(self, found: Sequence[Party]) -> None:
-        ends = self._fault.lasting is not None
+        ends = self._fault.lasting is not None or self._fault.finishes
         for target in self._targets(found):
             self._under_way += ends
             self._inject(target, None, self._one_over if ends else None)
@@ -339,11 +339,20 @@ class InstalledFault:
         held_ns = lasting if duration_ns is None else duration_ns
         if fault.unit == "role":
             expect_children(self._context, target, held_ns)
+        has_ended = False
+
+        def end() -> None:
+            nonlocal has_ended
+            if not has_ended:
+                has_ended = True
+                self._end(target, undo, then)
+
+        self._context.finish = end
         undo = fault.inject(self._context, target, self._streams)
         if undo is None:
-            self._end(target, None, then)
+            end()
         elif held_ns is not None:
-            self._sim.call_later(held_ns, self._end, target, undo, then)
+            self._sim.call_later(held_ns, end)
 
     def _end(self, target: str, undo: Undo | None, then: Callable[[], None] | None) -> None:
         self._sim.emit(FaultEnded(self.id, self._kind, target))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Literal, Self
+from typing import ClassVar, Literal, Self
 
 from pydantic import Field, model_validator
 
@@ -22,9 +22,10 @@ class OperatorRollingRestart(ProcessFault):
     Each process is stopped and started again after ``down``; the next is stopped ``pause`` later. After ``pause_after``
     processes, the operator waits for ``pause_for``. With ``rollback``, those processes are then restarted again in
     reverse order, and the rest are left alone. This is a fault because the operator does not wait for the service to
-    become healthy.
+    become healthy. The fault ends when the last process is started again.
     """
 
+    finishes: ClassVar[bool] = True
     kind: Literal["operator-rolling-restart"]
     target: Target = Field(description="Whose processes: needs role; mode: all.")
     down: Duration = Field(
@@ -77,9 +78,11 @@ class OperatorRollingRestart(ProcessFault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Schedule the restarts. When the fault ends, start any stopped process and skip the remaining steps."""
         restart = _Restart(context)
-        for step in plan(self, target.split(",")):
+        steps = plan(self, target.split(","))
+        for step in steps:
             context.sim.call_later(step.stop_ns, restart.stop, step.process)
             context.sim.call_later(step.start_ns, restart.start, step.process)
+        context.sim.call_later(steps[-1].start_ns, context.finish)
         return restart.end
 
 

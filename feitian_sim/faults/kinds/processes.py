@@ -123,9 +123,11 @@ class ProcessCrashAt(ProcessFault):
     """A process, or its whole machine, dies just before or after a disk sync, to test recovery code.
 
     ``before-sync``: the write is lost if the machine dies, but the operating system completes it if only the process
-    dies. ``after-sync``: the write is durable, but no other process has been notified yet.
+    dies. ``after-sync``: the write is durable, but no other process has been notified yet. The fault ends with
+    the restart, or when ``duration`` is over if that is earlier.
     """
 
+    finishes: ClassVar[bool] = True
     kind: Literal["process-crash-at"]
     target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
@@ -147,6 +149,7 @@ class ProcessCrashAt(ProcessFault):
         process = _process(context, target)
         machine, watched = process.machine, process.owner
         left = [self.count]
+        finish = context.finish
         context.expect_hit(target, "the process did not reach that disk sync while it lasted", lambda: not left[0])
         what = "machine" if self.machine else "process"
         name = machine.name if self.machine else target
@@ -166,6 +169,7 @@ class ProcessCrashAt(ProcessFault):
             context.sim.call_later(self.restart_after, start_again)
 
         def start_again() -> None:
+            finish()
             if context.holds.release(what, name):
                 if self.machine:
                     machine.restart()
