@@ -47,7 +47,7 @@ class AppMasterEnded(Fact):
 
 @fact("fuxi.app_ended")
 class AppEnded(Fact):
-    """An application has ended, and the FuxiMaster has persisted that. ``ran_ns``: time since submission."""
+    """An application has ended, and the FuxiMaster has persisted that. ``ran_ns``: time since its acceptance."""
 
     app: str
     ok: bool

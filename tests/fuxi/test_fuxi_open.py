@@ -188,7 +188,7 @@ load:
     assert (metrics["fuxi.instances_count"], metrics["fuxi.attempts_count"]) == (9, 8)
     assert metrics["fuxi.instances_scheduled_count"] == 8
     assert upper_bound(metrics["fuxi.job_completion_s.mean"]) == math.inf
-    assert 95 < metrics["fuxi.job_completion_s.mean"] < 100
+    assert metrics["fuxi.job_completion_s.mean"] == 100
     in_flight = ran.tables.columns("fuxi.instance_open")
     assert len(in_flight["instance"]) == 4
     assert in_flight["started_s"].min() > 60

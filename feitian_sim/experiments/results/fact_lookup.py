@@ -125,7 +125,7 @@ class FactLookup:
         for kind in (kind for kind, names in self._kinds.items() if {"job", "ran_s"} <= names):
             columns = self._columns(kind)
             longest = int(np.argmax(columns["ran_s"]))
-            about = f"the longest of {len(columns['job'])} jobs: {columns['ran_s'][longest]:.3g} s"
+            about = f"the longest of {len(columns['job'])} jobs: {columns['ran_s'][longest]:.3g} s after its start"
             found.append((f"--job {columns['job'][longest]}", about))
         return found
 

@@ -9,6 +9,7 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
+from feitian_sim.fuxi.job.metrics import measure_completions, open_jobs, read_submissions
 from feitian_sim.kernel.measures.metric import Floats, Tables
 
 PHASES = ("wait", "start", "read", "shuffle", "compute", "write", "other")
@@ -57,6 +58,22 @@ class JobTimes:
     parts: Sequence[PartTimes]
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class JobDurations:
+    """The sample behind ``fuxi.job_completion_s``: seconds since the submission by the client, by the name of the job."""
+
+    #: Until the end of each job that succeeded after the warm-up.
+    succeeded_s: dict[str, float]
+    #: Until the end of the run.
+    unfinished_s: dict[str, float]
+
+
+def measure_job_durations(tables: Tables) -> JobDurations:
+    """Return the duration of each job that succeeded after the warm-up, and the age of each unfinished job."""
+    ages_s = {job: tables.duration_s - submitted_s for job, submitted_s in open_jobs(tables).items()}
+    return JobDurations(succeeded_s=measure_completions(tables), unfinished_s=ages_s)
+
+
 def measure_job_times(tables: Tables) -> list[JobTimes]:
     """Return the times of the jobs that had not ended in the warm-up; the group with the most time in all is first."""
     templates = read_templates(tables)
@@ -76,7 +93,7 @@ def measure_job_times(tables: Tables) -> list[JobTimes]:
 def read_templates(tables: Tables) -> dict[str, Template]:
     """Return the template of each job of a load."""
     sent = (tables.column("fuxi.job_sent", name).tolist() for name in ("job", "load", "template"))
-    templates = {job: Template(load, name) for job, load, name in zip(*sent, strict=True)}
+    templates = {job: Template(load, name) for job, load, name in zip(*sent, strict=True) if load}
     if "job" in tables.columns("odps.query_started"):
         jobs = tables.lookup("odps.query_started", "query", "job")
         sent = (tables.column("odps.statement_sent", name).tolist() for name in ("query", "load", "name"))
@@ -89,7 +106,7 @@ class _JobFacts:
 
     def __init__(self, tables: Tables) -> None:
         self._duration_s = tables.duration_s
-        self.submitted_s = _find_first_s(tables, "fuxi.app_submitted", "app")
+        self.submitted_s = read_submissions(tables)
         self._placed_s = _find_first_s(tables, "fuxi.master_placed", "app")
         self._started_s = _find_first_s(tables, "fuxi.job_started", "job")
         self._ended_s = _find_first_s(tables, "fuxi.app_ended", "app")

@@ -12,6 +12,18 @@ JOB_SHUFFLE = "job-shuffle"
 JOB_OUTPUT = "job-output"
 
 
+@fact("fuxi.job_sent", canonical=False)
+class JobSent(Fact):
+    """A client submits a job. All times of the job count from the first such fact.
+
+    ``load`` is empty if a service submits the job. ``template``: its name in the load; empty for a job of a trace.
+    """
+
+    load: str
+    job: str
+    template: str
+
+
 @fact("fuxi.job_started")
 class JobStarted(Fact):
     """A JobMaster is ready to run its job, from scratch or from its predecessor's state after a restart."""

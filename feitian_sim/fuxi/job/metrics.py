@@ -1,8 +1,8 @@
 """Metrics of jobs: their duration, their overhead, and the decisions of their JobMasters.
 
-A job that is unfinished at the end of the run counts with its duration so far (:class:`Durations`). Submission times come
-from the FuxiMaster's facts. Load generators also report their outstanding jobs, even those that no FuxiMaster has
-answered.
+A job that is unfinished at the end of the run counts with its duration so far (:class:`Durations`). All times count
+from the submission by the client, so they include the wait for a FuxiMaster. Load generators also report their
+outstanding jobs, even those that no FuxiMaster has answered.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measu
 _JOB, _OPEN, _DECISIONS, _PHASES = "fuxi.job_ended", "fuxi.job_open", "fuxi.job_decisions", "fuxi.task_phases"
 _ENDED, _SUBMITTED, _STARTED = "fuxi.app_ended", "fuxi.app_submitted", "fuxi.app_started"
 _INTERRUPTED = "fuxi.job_interrupted"
+_SENT = "fuxi.job_sent"
 #: The threshold of the bounded slowdown. Source: Feitelson et al., Theory and practice in parallel job scheduling, 1997.
 _SHORT_JOB_S = 10.0
 
@@ -28,15 +29,34 @@ _SHORT_JOB_S = 10.0
 # Selecting jobs
 
 
-def _submissions(tables: Tables) -> dict[str, float]:
-    """The submission time of each job, by name; applications of other kinds are left out."""
+def _accepted(tables: Tables) -> dict[str, float]:
+    """The time at which a FuxiMaster accepted each job, by name; applications of other kinds are left out."""
     jobs = rows(tables.columns(_SUBMITTED), app_kind="job")
     return dict(zip(jobs["app"].tolist(), jobs["time_s"].tolist(), strict=True)) if jobs else {}
 
 
+def read_submissions(tables: Tables) -> dict[str, float]:
+    """Return the time in seconds at which its client first submitted each job, by name. Rejected jobs are left out."""
+    sent_s: dict[str, float] = {}
+    for job, time_s in zip(tables.column(_SENT, "job").tolist(), tables.column(_SENT, "time_s").tolist(), strict=True):
+        sent_s.setdefault(job, time_s)
+    # A FuxiMaster may die after it has stored a job, and before it reports that.
+    ended = {job: sent_s[job] for job in tables.column(_ENDED, "app").tolist() if job in sent_s}
+    known_s = {**_accepted(tables), **_waited_for(tables), **ended}
+    return {job: sent_s.get(job, time_s) for job, time_s in known_s.items()}
+
+
+def measure_completions(tables: Tables) -> dict[str, float]:
+    """Return the seconds from submission to end of each job that succeeded after the warm-up, by name."""
+    submitted_s = read_submissions(tables)
+    ended = rows(tables.settled(_ENDED), ok=True, app=tuple(submitted_s))
+    ends = zip(ended["app"].tolist(), ended["time_s"].tolist(), strict=True) if ended else ()
+    return {job: end_s - submitted_s[job] for job, end_s in ends}
+
+
 def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, Column]:
     columns = tables.settled(_ENDED) if settled else tables.columns(_ENDED)
-    return rows(columns, ok=ok, app=tuple(_submissions(tables)))
+    return rows(columns, ok=ok, app=tuple(read_submissions(tables)))
 
 
 def list_failure_reasons(tables: Tables) -> list[str]:
@@ -47,8 +67,7 @@ def list_failure_reasons(tables: Tables) -> list[str]:
 def open_jobs(tables: Tables) -> dict[str, float]:
     """Return the submission time of each unfinished job, including jobs that no FuxiMaster has answered."""
     ended = dict.fromkeys(tables.column(_ENDED, "app").tolist())
-    since = {**_waited_for(tables), **_submissions(tables)}
-    return {job: since_s for job, since_s in since.items() if job not in ended}
+    return {job: since_s for job, since_s in read_submissions(tables).items() if job not in ended}
 
 
 def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
@@ -87,7 +106,7 @@ def _has_jobs(tables: Tables) -> bool:
 
 
 def _submitted_count(tables: Tables) -> Measured:
-    return float(len(_submissions(tables))) if _has_jobs(tables) else None
+    return float(len(_accepted(tables))) if _has_jobs(tables) else None
 
 
 def _ended_count(ok: bool, tables: Tables) -> Measured:
@@ -102,44 +121,43 @@ def _open_count(tables: Tables) -> Measured:
 
 
 def _completion(tables: Tables) -> Durations | None:
-    ended = _ended(tables, ok=True, settled=True)
+    took_s = measure_completions(tables)
     lasted = {job: tables.duration_s - since_s for job, since_s in open_jobs(tables).items()}
-    return _with_open(tables, ended["ran_s"] if ended else None, lasted)
+    return _with_open(tables, np.array(list(took_s.values())) if took_s else None, lasted)
 
 
 def _slowdown(tables: Tables) -> Measured:
-    ended, reported = _ended(tables, ok=True, settled=True), tables.columns(_JOB)
+    took_s = measure_completions(tables)
+    critical_s = tables.lookup(_JOB, "job", "critical_s")
     # The critical path of a job is known when it has ended; no job is faster than that.
     minimum = dict.fromkeys(open_jobs(tables), 1.0)
-    if not ended or not reported:
+    if not took_s or not critical_s:
         return _with_open(tables, None, minimum)
-    critical = dict(zip(reported["job"].astype(str).tolist(), reported["critical_s"].tolist(), strict=True))
-    best = np.array([critical.get(str(app), 0.0) for app in ended["app"].tolist()], dtype=np.float64)
-    ran = np.asarray(ended["ran_s"], dtype=np.float64)
-    return _with_open(tables, ran[best > 0] / best[best > 0], minimum)
+    slowdowns = [time_s / critical_s[job] for job, time_s in took_s.items() if critical_s.get(job, 0.0) > 0]
+    return _with_open(tables, np.array(slowdowns), minimum)
 
 
 def _bounded_slowdown(tables: Tables) -> Measured:
-    ended, critical = _ended(tables, ok=True, settled=True), tables.lookup(_JOB, "job", "critical_s")
-    slowdowns = None
-    if ended:
-        run_s = np.array([critical.get(app, 0.0) for app in ended["app"].tolist()], dtype=np.float64)
-        slowdowns = np.maximum(1.0, ended["ran_s"] / np.maximum(run_s, _SHORT_JOB_S))
-    return _with_open(tables, slowdowns, dict.fromkeys(open_jobs(tables), 1.0))
+    critical_s = tables.lookup(_JOB, "job", "critical_s")
+    slowdowns = [
+        max(1.0, time_s / max(critical_s.get(job, 0.0), _SHORT_JOB_S))
+        for job, time_s in measure_completions(tables).items()
+    ]
+    return _with_open(tables, np.array(slowdowns) if slowdowns else None, dict.fromkeys(open_jobs(tables), 1.0))
 
 
 def busy_span_s(tables: Tables) -> float | None:
     """The time from the first submission, or the end of the warm-up, until the last job ended or the run did."""
-    since = _submissions(tables)
-    if not since or len(since) < tables.count(_SUBMITTED):
+    accepted = _accepted(tables)
+    if not accepted or len(accepted) < tables.count(_SUBMITTED):
         # Services run until the end.
         return tables.duration_s - tables.warmup_s if tables.count(_SUBMITTED) else None
     end_s = tables.duration_s if open_jobs(tables) else float(np.max(tables.column(_ENDED, "time_s")))
-    return max(0.0, end_s - max(tables.warmup_s, min(since.values())))
+    return max(0.0, end_s - max(tables.warmup_s, min(read_submissions(tables).values())))
 
 
 def _makespan(tables: Tables) -> Measured:
-    since = _submissions(tables)
+    since = read_submissions(tables)
     if not since:
         return None
     if open_jobs(tables):
@@ -164,7 +182,7 @@ def _master_starts(tables: Tables) -> Durations | None:
 
 def _time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] = ()) -> Durations | None:
     """The times from each job's submission until its first fact of ``kind``, whose column ``name`` names the job."""
-    since, first = _submissions(tables), dict[str, float]()
+    since, first = read_submissions(tables), dict[str, float]()
     started = tables.columns(kind)
     for app, time_s in zip(started[name].tolist(), started["time_s"].tolist(), strict=True) if started else ():
         first.setdefault(app, time_s)
@@ -336,8 +354,9 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.job_completion_s",
         "s",
-        "Time from submission to end of each job that succeeded after the warm-up (fuxi.app_ended). A job that had not "
-        "ended counts with the time until the end of the run, also if no FuxiMaster has answered its load yet.",
+        "Time from the submission by its client to the end of each job that succeeded after the warm-up (fuxi.job_sent, "
+        "fuxi.app_ended), the wait for a FuxiMaster included. A job that had not ended counts with the time until the "
+        "end of the run, also if no FuxiMaster has answered its load yet.",
         _completion,
         label="job completion time",
         category="duration",
@@ -360,9 +379,9 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.job_wait_s",
         "s",
-        "Time from a job's submission until its first instance starts (fuxi.job_launched less fuxi.app_submitted), after "
-        "the warm-up; it includes the start of its master and of a worker. A job that had not started counts with the "
-        "time until the end of the run.",
+        "Time from a job's submission until its first instance starts (fuxi.job_launched less fuxi.job_sent), after "
+        "the warm-up; it includes the wait for a FuxiMaster, and the start of its master and of a worker. A job that "
+        "had not started counts with the time until the end of the run.",
         partial(_time_until, kind="fuxi.job_launched", name="job"),
         label="job wait and start time",
         category="duration",
@@ -384,7 +403,7 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.makespan_s",
         "s",
-        "Time from the first submission of a job until the last has ended (fuxi.app_submitted, fuxi.app_ended); a lower "
+        "Time from the first submission of a job until the last has ended (fuxi.job_sent, fuxi.app_ended); a lower "
         "bound if some had not ended.",
         _makespan,
         label="makespan of all jobs",
@@ -406,7 +425,7 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.job_master_start_s",
         "s",
-        "Time from a job's submission until its first JobMaster runs (fuxi.app_started less fuxi.app_submitted), after "
+        "Time from a job's submission until its first JobMaster runs (fuxi.app_started less fuxi.job_sent), after "
         "the warm-up. A job without a JobMaster counts with the time until the end of the run.",
         _master_starts,
         label="JobMaster start time",

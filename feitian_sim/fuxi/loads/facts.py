@@ -37,15 +37,6 @@ class TraceNoted(Fact):
     rows: int
 
 
-@fact("fuxi.job_sent", canonical=False)
-class JobSent(Fact):
-    """A load submits a job. ``template``: its name in the load; empty for a job of a trace."""
-
-    load: str
-    job: str
-    template: str
-
-
 @fact("fuxi.job_stop_requested")
 class JobStopRequested(Fact):
     """The user requests that a job be stopped, because its time limit has expired."""

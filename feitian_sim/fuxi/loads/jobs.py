@@ -16,13 +16,13 @@ from feitian_sim.fuxi.batched.cell import BatchedFuxi
 from feitian_sim.fuxi.client import Denied
 from feitian_sim.fuxi.facts import AppEnded
 from feitian_sim.fuxi.job.description import JobDescription
+from feitian_sim.fuxi.job.facts import JobSent
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan, plan_of
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.facts import (
     JobAnswered,
     JobRejected,
-    JobSent,
     JobStopRequested,
     LoadAccount,
     TraceDropped,
@@ -75,6 +75,7 @@ class Submissions:
         self._machines = context.client_machines
         self._clients: dict[str, list[JobClient]] = {}
         self._count = 0
+        self._sent_count = 0
         self.rejected = 0
         self.finished = 0
         self.failed = 0
@@ -84,17 +85,22 @@ class Submissions:
         self._kept: dict[str, int] = {}
         self._sim.final_probes.append(self._emit)
 
+    def register(self, app: str, template: str) -> None:
+        """Start the clock of a job. :meth:`submit` follows at once, or when the jobs before it have been answered."""
+        self._sim.emit(JobSent(self._name, app, template))
+        self._requested[app] = self._sim.now
+        self._count += 1
+
     def submit(
         self, plan: JobPlan, group: str, ended: Ended, limit_ns: int | None = None, answered: Callable[[], object] = noop
     ) -> None:
-        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is rejected.
+        """Send a registered job to a quota group (empty: the user's); ``ended(ok)`` follows its end or rejection.
 
         ``limit_ns``: the job is stopped if it has not ended this long after it was accepted. ``answered()`` is called
         when the FuxiMaster has accepted or rejected it.
         """
         client = self._client(plan.user)
-        self._count += 1
-        self._requested[plan.name] = self._sim.now
+        self._sent_count += 1
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
         send = partial(client.submit, plan.name, "job", plan, group=group, size_bytes=size_bytes)
         again = partial(send, partial(self._resubmitted, client, plan.name))
@@ -116,7 +122,7 @@ class Submissions:
         if clients is None:
             places = self._machines[: min(_SUBMITTERS, len(self._machines))]
             clients = self._clients[user] = [self.cell.client(machine, user) for machine in places]
-        return clients[self._count % len(clients)]
+        return clients[self._sent_count % len(clients)]
 
     def _taken(
         self, client: JobClient, app: str, ended: Ended, again: Callable[[], None], limit_ns: int | None, answer: object
@@ -279,7 +285,7 @@ class FuxiJobs:
             place = next((at for at, bound in enumerate(self._bounds) if draw < bound), len(self._bounds) - 1)
         job = self._makers[place](number, "time")
         template = job.name.removeprefix(f"{self.name}.").removesuffix(f"-{number}")
-        self._sim.emit(JobSent(self.name, job.name, template))
+        self._submissions.register(job.name, template)
         limit = self.config.time_limit
         self._submissions.submit(self._plan(job), job.group, ended, None if limit is None else limit.sample(self._limits))
 
@@ -370,11 +376,15 @@ class FuxiTrace:
             self._schedule_next()
 
     def _start(self, worker: int, ended: Ended) -> None:
-        self._submit(next(self._jobs), ended)
+        job = next(self._jobs)
+        self._submissions.register(self._name_job(job), template="")
+        self._submit(job, ended)
+
+    def _name_job(self, job: TraceJob) -> str:
+        return f"{self.name}.{job.name}"
 
     def _submit(self, job: TraceJob, ended: Ended, answered: Callable[[], object] = noop) -> None:
-        plan = self._planner.plan(job, f"{self.name}.{job.name}")
-        self._sim.emit(JobSent(self.name, plan.name, template=""))
+        plan = self._planner.plan(job, self._name_job(job))
         self._submissions.submit(plan, self.config.group, ended, answered=answered)
 
     def _schedule_next(self) -> None:
@@ -387,6 +397,8 @@ class FuxiTrace:
 
     def _arrive(self, jobs: deque[TraceJob]) -> None:
         self._open_jobs += len(jobs)
+        for job in jobs:
+            self._submissions.register(self._name_job(job), template="")
         self._submit_in_order(jobs)
         self._schedule_next()
 

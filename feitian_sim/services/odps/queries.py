@@ -13,6 +13,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.client import FuxiClient
+from feitian_sim.fuxi.job.facts import JobSent
 from feitian_sim.fuxi.messages import Status, Submitted
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import IncomingCall
@@ -160,6 +161,7 @@ class Queries:
             job=job.name,
         )
         self._sim.emit(started)
+        self._sim.emit(JobSent(load="", job=job.name, template=""))
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
 
     def _target(self, compiled: Compiled) -> Target | None:

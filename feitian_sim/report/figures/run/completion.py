@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from feitian_sim.experiments.results.job_times import measure_job_durations
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, Series, thinned
@@ -68,24 +69,15 @@ def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
 
 def still_open(run: Tables) -> Floats:
     """For each job that had not ended at the end of the run, the time since its submission."""
-    submitted, ended = run.columns("fuxi.app_submitted"), run.column("fuxi.app_ended", "app").astype(str)
-    if not submitted:
-        return np.zeros(0)
-    chosen = (submitted["app_kind"].astype(str) == "job") & ~np.isin(submitted["app"].astype(str), ended)
-    lasted_s: Floats = run.duration_s - submitted["time_s"][chosen].astype(np.float64)
-    return lasted_s
+    return np.array(list(measure_job_durations(run).unfinished_s.values()), dtype=np.float64)
 
 
 def completions(run: Tables) -> tuple[Floats, Floats]:
     """For each job that finished after the warm-up: its duration, and its slowdown, NaN where that is not known."""
-    ended, submitted = run.settled("fuxi.app_ended"), run.columns("fuxi.app_submitted")
-    if not ended or not submitted:
-        return np.zeros(0), np.zeros(0)
-    jobs = submitted["app"][submitted["app_kind"].astype(str) == "job"].astype(str)
-    chosen = ended["ok"].astype(bool) & np.isin(ended["app"].astype(str), jobs)
-    took_s = ended["ran_s"][chosen].astype(np.float64)
+    by_job = measure_job_durations(run).succeeded_s
+    took_s = np.array(list(by_job.values()), dtype=np.float64)
     ideal = ideal_s(run)
-    best = np.array([ideal.get(str(app), np.nan) for app in ended["app"][chosen].tolist()], dtype=np.float64)
+    best = np.array([ideal.get(job, np.nan) for job in by_job], dtype=np.float64)
     return took_s, np.where(best > 0, took_s / np.where(best > 0, best, 1.0), np.nan)
 
 
