@@ -17,7 +17,7 @@ from feitian_sim.runtime.subsystem import (
     one_per_rack,
     resolved,
 )
-from feitian_sim.runtime.summary import SummaryRow
+from feitian_sim.runtime.summary import SummaryRow, if_positive
 
 if TYPE_CHECKING:
     from feitian_sim.fuxi.config import FuxiConfig
@@ -58,6 +58,11 @@ FUXI = Subsystem(
             "fuxi.jobs_failed_count",
             "Jobs failed",
             if_positive=("fuxi.job_completion_s.count", "fuxi.job_completion_s.open", "fuxi.jobs_failed_count"),
+        ),
+        if_positive(
+            "fuxi.backups_count",
+            "Backup instances started",
+            note="A backup instance is a second attempt that runs beside a slow instance of a task.",
         ),
         SummaryRow("fuxi.failover_s.max", "Longest master failover time"),
         SummaryRow(

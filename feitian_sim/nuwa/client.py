@@ -98,8 +98,10 @@ class NuwaClient:
         *,
         order: ServerOrder,
         timeout_ns: int | None = None,
+        is_of_workload: bool = False,
     ) -> None:
         self._sim = sim
+        self._is_of_workload = is_of_workload
         self._owner = owner
         self._endpoint = endpoint
         self.machine: Machine = endpoint.machine
@@ -453,7 +455,7 @@ class NuwaClient:
         self.is_connected = False
         self._elision.client_gone(self)
         self.stop_pinging()
-        self._sim.emit(SessionLost(self.name, self.session, reason))
+        self._sim.emit(SessionLost(self.name, self.session, reason, self._is_of_workload))
         self._delivery.release()
         unfinished = [*self._unanswered.values(), *self._parked]
         self._unanswered.clear()

@@ -19,11 +19,13 @@ class SessionLost(Fact):
 
     ``reason``: "closed" if the process ended the session by choice, "expired" if Nuwa reported its end, or "out of
     touch" if the client gave it up because Nuwa was silent. Closing the session afterwards does not change the reason.
+    ``is_of_workload``: whether the client belongs to a workload, and not to the platform.
     """
 
     owner: str
     session: int
     reason: str
+    is_of_workload: bool = False
 
 
 @fact("nuwa.session_expired", due_to="session {item.session}")

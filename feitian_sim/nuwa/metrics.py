@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import among, peek, select
-from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
+from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, find_loads, per_active_s, request_latencies
 from feitian_sim.nuwa.facts import STATE_ERRORS
 
@@ -105,6 +105,12 @@ def _session_expiry_s(tables: Tables) -> Measured:
     return tables.durations(expired["time_s"] - expired["last_heartbeat_s"] if expired else None, _EXPIRED)
 
 
+def _count_lost_client_sessions(tables: Tables) -> Measured:
+    lost = rows(tables.columns("nuwa.session_lost"), is_of_workload=True, reason=("expired", "out of touch"))
+    # The id is 0 if the session never opened.
+    return float(np.count_nonzero(lost.get("session", ())))
+
+
 METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.read_latency_s",
@@ -155,7 +161,7 @@ METRICS: tuple[Metric, ...] = (
         "next call if none was in flight then, to the next success or the end of the loads or of the run. A pause that "
         "continues at the end of the run is a lower bound. The warm-up does not count.",
         _pause(True),
-        label="longest Nuwa write stall",
+        label="longest time without a successful Nuwa write",
         category="duration",
         better="lower",
         headline=True,
@@ -165,7 +171,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "The longest time in which no read of the nuwa loads succeeded, as in nuwa.write_pause_s.",
         _pause(False),
-        label="longest Nuwa read stall",
+        label="longest time without a successful Nuwa read",
         category="duration",
         better="lower",
     ),
@@ -194,9 +200,21 @@ METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
     Metric(
+        "nuwa.client_sessions_lost_count",
+        "",
+        "Sessions that the workloads' clients lost: Nuwa reported that they had expired, or the client gave them up "
+        "because Nuwa was silent, even if it then closed them (nuwa.session_lost). Sessions of the platform's own "
+        "processes do not count.",
+        _count_lost_client_sessions,
+        label="Nuwa sessions lost by clients",
+        category="failure",
+        better="lower",
+    ),
+    Metric(
         "nuwa.sessions_expired_count",
         "",
-        "Sessions that the leader declared expired. A session that its client gave up and then closed does not count.",
+        "Sessions that the leader declared expired, those of the platform's own processes included. A session that its "
+        "client gave up and then closed does not count.",
         count("nuwa.session_expired"),
         label="expired Nuwa sessions",
         category="failure",

@@ -265,12 +265,13 @@ class NuwaCell:
         timeout_ns: int | None = None,
         first: int | None = None,
         is_metered: bool = True,
+        is_of_workload: bool = False,
     ) -> NuwaClient:
         """A client for a process of ``machine``; it has no session until it opens one.
 
         ``first``: index of the server that it tries first; a server on its own machine or in its own zone takes
         precedence. By default it is one in its own zone. ``is_metered``: whether its watches count in
-        :meth:`measure_cost`.
+        :meth:`measure_cost`. ``is_of_workload``: whether a lost session counts in ``nuwa.client_sessions_lost_count``.
         """
         number = self._clients
         self._clients += 1
@@ -300,6 +301,7 @@ class NuwaCell:
             name,
             order=ServerOrder(self._sim, order_key, first=self.configured[first % len(addresses)][0]),
             timeout_ns=timeout_ns,
+            is_of_workload=is_of_workload,
         )
         if is_metered:
             self._metered_clients.add(client)

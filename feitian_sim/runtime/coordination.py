@@ -128,6 +128,7 @@ NUWA = Subsystem(
         ),
         SummaryRow("replog.leaderless_s.max", "Longest time without a Paxos leader", covers_all_paxos_groups=True),
         loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
+        if_positive("nuwa.client_sessions_lost_count", "Sessions lost by the workloads' clients"),
         if_positive("nuwa.locks_lost_count", "Locks lost"),
     ),
     build=build,

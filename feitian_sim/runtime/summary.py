@@ -7,8 +7,6 @@ from dataclasses import dataclass
 
 #: A fault was injected if this value is above zero.
 FAULTS_INJECTED = "faults.injected_count"
-#: The note of each row with the label ``Longest stall``.
-STALL_NOTE = "Stall: a workload sent requests, and none succeeded."
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +39,12 @@ def if_positive(metric: str, label: str, *, note: str = "") -> SummaryRow:
 def after_faults(metric: str, label: str, *, note: str = "") -> SummaryRow:
     """Return a row that appears only if a fault was injected."""
     return SummaryRow(metric, label, if_positive=(FAULTS_INJECTED,), note=note)
+
+
+def time_without_success(metric: str) -> SummaryRow:
+    """Return the row of the longest time in which a workload sent requests and none succeeded, after a fault."""
+    note = "Time without a success: a workload sent requests, and none succeeded."
+    return after_faults(metric, "Longest time without a success", note=note)
 
 
 def loss(metric: str, label: str) -> SummaryRow:

@@ -33,7 +33,7 @@ def test_a_word_is_defined(word: str, text: str) -> None:
 
 @pytest.mark.slow
 def test_the_command_prints_every_meaning_of_a_label(capsys: pytest.CaptureFixture[str]) -> None:
-    assert invoke(["explain", "longest stall"]) == ExitCode.DONE
+    assert invoke(["explain", "longest time without a success"]) == ExitCode.DONE
     screen = capsys.readouterr().out
     assert all(f"{system}.longest_pause_s" in screen for system in ("ots", "oss", "ace"))
     assert "Nothing is called" not in screen

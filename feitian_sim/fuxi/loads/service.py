@@ -54,7 +54,9 @@ class FuxiService:
         self._sim.final_probes += (self._emit, self._driver.emit_account)
 
     def _session(self, nuwa: NuwaCell, endpoint: Endpoint, number: int, session: int) -> NuwaClient:
-        return nuwa.client(endpoint.owner, endpoint.machine, f"{self.name}-{number}.{session}", first=number)
+        return nuwa.client(
+            endpoint.owner, endpoint.machine, f"{self.name}-{number}.{session}", first=number, is_of_workload=True
+        )
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""

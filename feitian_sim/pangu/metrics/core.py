@@ -384,7 +384,7 @@ METRICS: tuple[Metric, ...] = (
         "from the first failed attempt until data was read or is durable, the operation ended or the run ended. "
         "Pauses that end within the warm-up are left out. The batched model does not measure it.",
         _of_clients(longest_pause_s),
-        label="longest Pangu client stall",
+        label="longest time without progress of a Pangu operation",
         category="failure",
         better="lower",
     ),

@@ -65,7 +65,8 @@ Scenarios and results:
   availability:
     meaning: >-
       The share of the time or of the requests in which a service works. The screens state the failed requests and the
-      longest stall or outage, since a share hides a short outage.
+      longest outage or time without a success, since a share hides a short outage. The availability ratios ignore slow
+      successes: a request that succeeds counts as available, however long it took.
     synonyms: [uptime, SLA, SLO]
   baseline:
     meaning: >-
@@ -136,9 +137,6 @@ Scenarios and results:
     meaning: The description of a cluster, its systems, workloads, faults and expectations.
   seed:
     meaning: The number from which all random draws derive.
-  stall:
-    meaning: A time in which a workload sent requests, and none succeeded.
-    see: [oss.longest_pause_s, ots.longest_pause_s, ace.longest_pause_s]
   sweep:
     meaning: A study that runs a scenario with several values of its keys.
   throughput:
@@ -147,6 +145,12 @@ Scenarios and results:
       per second for Pangu.
     synonyms: [bandwidth, goodput]
     see: [pangu.read_bytes_per_s, pangu.write_bytes_per_s]
+  time without a success:
+    meaning: >-
+      A time in which a workload sent requests, and none succeeded. One success ends it, even if other requests still
+      wait.
+    synonyms: [stall]
+    see: [oss.longest_pause_s, ots.longest_pause_s, ace.longest_pause_s]
   validation:
     meaning: A scenario whose result is compared with a formula, another program or a published measurement.
   variant:

@@ -153,7 +153,7 @@ METRICS: tuple[Metric, ...] = (
         "Longest time after the warm-up in which users requested pages of an application and none was served (ace.page). "
         "If none had been served since, it is a lower bound.",
         _longest_pause,
-        label="longest ACE stall",
+        label="longest time without a success in ACE",
         category="duration",
         better="lower",
         headline=True,

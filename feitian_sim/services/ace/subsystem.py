@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import ComponentKind, LoadKind, Number, Subsystem, one_per_rack
-from feitian_sim.runtime.summary import STALL_NOTE, SummaryRow, after_faults, if_positive
+from feitian_sim.runtime.summary import SummaryRow, if_positive, time_without_success
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 
@@ -78,7 +78,7 @@ ACE = Subsystem(
     title="ACE (web hosting)",
     summary=(
         SummaryRow("ace.instances_count.max", "Peak instances"),
-        after_faults("ace.longest_pause_s", "Longest stall", note=STALL_NOTE),
+        time_without_success("ace.longest_pause_s"),
         if_positive("ace.rolled_back_count", "Releases rolled back"),
     ),
     build="feitian_sim.services.ace.wiring:build",

@@ -76,9 +76,10 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the time after the warm-up for which the most recent statement of a load did not fail by the "
         "platform's fault, was not dropped, and did not hang until the end of the run: for over 30 s and ten times its "
-        "median time, or for 5 minutes if it never ended before (odps.statement). Source: as oss.available_ratio.",
+        "median time, or for 5 minutes if it never ended before (odps.statement). "
+        "A slow success counts as available, however long it took. Source: as oss.available_ratio.",
         _measured(LoadRequests.availability),
-        label="ODPS time without outage",
+        label="ODPS availability, ignoring slow successes",
         category="share",
         better="higher",
         headline=True,
@@ -120,7 +121,7 @@ METRICS: tuple[Metric, ...] = (
         "Longest time after the warm-up from sending a statement until the next answer to any statement of its load "
         "(odps.statement).",
         _measured(LoadRequests.longest_pause_s),
-        label="ODPS longest pause",
+        label="longest time without a success in ODPS",
         category="duration",
         better="lower",
     ),

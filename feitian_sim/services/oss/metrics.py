@@ -110,10 +110,10 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the time after the warm-up for which the most recent request of a load did not fail (see "
         "oss.operations_failed_count) and did not hang until the end of the run: for over 1 s and ten times the "
-        "median latency. "
+        "median latency. A slow success counts as available, however long it took. "
         'Source: user-uptime, Hauer et al., "Meaningful Availability", NSDI 2020.',
         _measured(LoadRequests.availability),
-        label="OSS error-free time",
+        label="OSS availability, ignoring slow successes",
         category="share",
         better="higher",
         headline=True,
@@ -125,7 +125,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Longest time after the warm-up from a request until the next answer to any request of its load (oss.operation).",
         _measured(LoadRequests.longest_pause_s),
-        label="longest OSS stall",
+        label="longest time without a success in OSS",
         category="duration",
         better="lower",
     ),

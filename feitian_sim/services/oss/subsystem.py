@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
-from feitian_sim.runtime.summary import STALL_NOTE, after_faults
+from feitian_sim.runtime.summary import time_without_success
 
 OSS = Subsystem(
     name="oss",
@@ -44,7 +44,7 @@ OSS = Subsystem(
     error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
     requests="feitian_sim.services.oss.metrics:load_requests",
     title="OSS (object store)",
-    summary=(after_faults("oss.longest_pause_s", "Longest stall", note=STALL_NOTE),),
+    summary=(time_without_success("oss.longest_pause_s"),),
     build="feitian_sim.services.oss.wiring:OssCell",
     invariants="feitian_sim.services.oss.invariants:invariants",
 )

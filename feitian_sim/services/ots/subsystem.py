@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
-from feitian_sim.runtime.summary import STALL_NOTE, after_faults
+from feitian_sim.runtime.summary import time_without_success
 
 
 def _list_worker_keys(scenario: Any) -> Iterator[str]:
@@ -64,7 +64,7 @@ OTS = Subsystem(
     periods="feitian_sim.services.ots.metrics:list_periods",
     requests="feitian_sim.services.ots.loads.metrics:load_requests",
     title="OTS (table store)",
-    summary=(after_faults("ots.longest_pause_s", "Longest stall", note=STALL_NOTE),),
+    summary=(time_without_success("ots.longest_pause_s"),),
     build="feitian_sim.services.ots.wiring:OtsCell",
     invariants="feitian_sim.services.ots.invariants:invariants",
 )

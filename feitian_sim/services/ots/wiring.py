@@ -100,14 +100,23 @@ class OtsCell:
         self.when_ready = self._ready.when_open
         context.at_start += [partial(self._emit_preloaded, rows, bounds), self._submit]
 
-    def client(self, endpoint: Endpoint, *, internal: bool = False, config: OtsClientConfig | None = None) -> TableClient:
+    def client(
+        self,
+        endpoint: Endpoint,
+        *,
+        internal: bool = False,
+        config: OtsClientConfig | None = None,
+        is_of_workload: bool = False,
+    ) -> TableClient:
         """Create a client for the process at ``endpoint``. ``internal`` marks its requests as non-user traffic.
 
         ``config`` replaces ``ots.client``. All clients of one table must have the same ``catalogue`` and ``deadline``.
+        ``is_of_workload``: see :meth:`NuwaCell.client`.
         """
         self._clients += 1
         config = config or self.config.client
-        service = ServiceClient(endpoint, partial(self._session, endpoint), self.config.instance, config, "ots")
+        session = partial(self._session, endpoint, is_of_workload=is_of_workload)
+        service = ServiceClient(endpoint, session, self.config.instance, config, "ots")
         name = f"{endpoint.identity}.{self._clients}"
         client = TableClient(self._sim, service, self.config.instance, name, config)
         client.rows.is_internal = internal
@@ -118,8 +127,9 @@ class OtsCell:
         prefix = table_prefix(table)
         self._initial.expect_reads(self._records[table], (encoded_key(prefix, (name,)) for name in names))
 
-    def _session(self, endpoint: Endpoint, number: int) -> NuwaClient:
-        return self._nuwa.client(endpoint.owner, endpoint.machine, f"ots.{endpoint.identity}.{number}")
+    def _session(self, endpoint: Endpoint, number: int, *, is_of_workload: bool) -> NuwaClient:
+        name = f"ots.{endpoint.identity}.{number}"
+        return self._nuwa.client(endpoint.owner, endpoint.machine, name, is_of_workload=is_of_workload)
 
     # Startup
 

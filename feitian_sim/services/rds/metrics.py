@@ -64,6 +64,10 @@ def _unreplicated_ratio(tables: Tables) -> Measured:
     return float(np.mean(found["is_unreplicated"])) if found and len(found["is_unreplicated"]) else None
 
 
+def _count_unreplicated(tables: Tables) -> Measured:
+    return float(np.count_nonzero(tables.settled(_COMMIT).get("is_unreplicated", ())))
+
+
 def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
     for name in dict.fromkeys(columns["database"].tolist()) if columns else ():
         yield name, rows(columns, database=name)
@@ -238,7 +242,7 @@ METRICS: tuple[Metric, ...] = (
         "(rds.commit_answered, rds.transaction). Reads from replicas do not count. If nothing had committed since, "
         "it is a lower bound.",
         _longest_pause,
-        label="longest RDS commit stall",
+        label="longest time without a commit in RDS",
         category="duration",
         better="lower",
         headline=True,
@@ -319,12 +323,22 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
+        "rds.unreplicated_commits_count",
+        "",
+        "Commits after the warm-up that were acknowledged without a copy on a standby, also in a database that has no "
+        "standby (rds.commit_answered with is_unreplicated).",
+        _count_unreplicated,
+        label="RDS commits without a second copy",
+        category="total",
+        better="lower",
+    ),
+    Metric(
         "rds.unreplicated_commits_ratio",
         "ratio",
         "Share of the commits after the warm-up that were acknowledged without replication to a standby "
         "(rds.commit_answered with is_unreplicated).",
         _unreplicated_ratio,
-        label="unreplicated RDS commits",
+        label="share of RDS commits without a second copy",
         category="share",
         better="lower",
     ),

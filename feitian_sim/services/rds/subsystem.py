@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
-from feitian_sim.runtime.summary import SummaryRow, after_faults, loss
+from feitian_sim.runtime.summary import SummaryRow, after_faults, if_positive, loss
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
 
 
@@ -83,7 +83,8 @@ RDS = Subsystem(
     title="RDS (databases)",
     summary=(
         SummaryRow("rds.failover_s.max", "Longest failover time"),
-        after_faults("rds.longest_commit_pause_s", "Longest commit stall"),
+        after_faults("rds.longest_commit_pause_s", "Longest time without a commit"),
+        if_positive("rds.unreplicated_commits_count", "Commits without a second copy"),
         loss("rds.lost_transactions_count", "Committed transactions lost"),
     ),
     build="feitian_sim.services.rds.wiring:build",

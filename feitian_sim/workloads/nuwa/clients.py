@@ -71,7 +71,12 @@ class NuwaClients:
     def _client(self, number: int) -> NuwaClient:
         machine = self._machines[number % len(self._machines)]
         client = self._cell.client(
-            self._owner, machine, f"{self.name}-{number}", timeout_ns=self.config.session, first=number
+            self._owner,
+            machine,
+            f"{self.name}-{number}",
+            timeout_ns=self.config.session,
+            first=number,
+            is_of_workload=True,
         )
         client.on_session_end.append(partial(self._again, number))
         return client

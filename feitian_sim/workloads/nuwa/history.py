@@ -71,7 +71,13 @@ class NuwaHistory:
         name = f"{self.name}-{number}" + (f".{self._made[number]}" if self._made[number] > 1 else "")
         # The load sets random watches, and chance decides how many of them never fire.
         client = self._cell.client(
-            self._owner, machine, name, timeout_ns=self.config.session, first=number, is_metered=False
+            self._owner,
+            machine,
+            name,
+            timeout_ns=self.config.session,
+            first=number,
+            is_of_workload=True,
+            is_metered=False,
         )
         client.on_session_end.append(partial(self._again, number))
         return client

@@ -41,7 +41,9 @@ class NuwaTenant(Tenant):
         """Return a Nuwa client with a live session, creating a new one if the last session has ended."""
         if self._client is None or self._client.is_over:
             name, opened = self.new_name(), self.sim.event()
-            self._client = self._cell.client(self.sim.owner(f"load.{name}"), self.context.client_machine(0), name)
+            self._client = self._cell.client(
+                self.sim.owner(f"load.{name}"), self.context.client_machine(0), name, is_of_workload=True
+            )
             self._client.open(opened.succeed)
             yield opened
         return self._client

@@ -75,7 +75,13 @@ class LockClients:
             machine = context.client_machine(number)
             owner = self._sim.owner(f"load.{self.name}.{number}")
             client = partial(
-                cell.client, owner, machine, f"{self.name}-{number}", timeout_ns=config.session, first=number
+                cell.client,
+                owner,
+                machine,
+                f"{self.name}-{number}",
+                timeout_ns=config.session,
+                first=number,
+                is_of_workload=True,
             )
             caller = context.kuafu.endpoint(
                 owner, machine, context.ports(1), context.identities.user(f"{self.name}-{number}")

@@ -330,7 +330,7 @@ class RpcProcesses:
     def registered(self, owner: Owner, server: RpcServer, again: Callable[[], object]) -> Registration:
         """Open a session for a server process and register it; ``again()`` is called when the session is over."""
         assert self.config.discovery is not None, "a server registers only with service discovery"
-        client = self._nuwa.client(owner, server.machine, f"{self.name}/{server.name}")
+        client = self._nuwa.client(owner, server.machine, f"{self.name}/{server.name}", is_of_workload=True)
         registration = Registration(client, self.config.discovery.service, server.name, server.address)
         client.on_session_end.append(again)
         client.open(registration.register)

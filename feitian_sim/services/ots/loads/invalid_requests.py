@@ -29,8 +29,8 @@ class OtsTenant(Tenant):
         super().__init__(context, name)
         self._cell = context.cell(OtsCell)
         self._table = name.replace("-", "_")
-        self._client = self._cell.client(self.endpoint(name))
-        self._operator = self._cell.client(self.operator_endpoint())
+        self._client = self._cell.client(self.endpoint(name), is_of_workload=True)
+        self._operator = self._cell.client(self.operator_endpoint(), is_of_workload=True)
 
     def when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""

@@ -39,9 +39,9 @@ YCSB_METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the time after the warm-up for which the most recent operation of a ycsb load did not fail, was not "
         "dropped, and did not hang until the end of the run: for over 1 s and ten times the median latency "
-        "(ots.operation). Source: as oss.available_ratio.",
+        "(ots.operation). A slow success counts as available, however long it took. Source: as oss.available_ratio.",
         _measured(LoadRequests.availability),
-        label="OTS error-free time",
+        label="OTS availability, ignoring slow successes",
         category="share",
         better="higher",
         headline=True,
@@ -54,7 +54,7 @@ YCSB_METRICS: tuple[Metric, ...] = (
         "Longest time after the warm-up from the start of an operation until the next success of any operation of its "
         "ycsb load (ots.operation).",
         _measured(LoadRequests.longest_pause_s),
-        label="longest OTS stall",
+        label="longest time without a success in OTS",
         category="duration",
         better="lower",
     ),

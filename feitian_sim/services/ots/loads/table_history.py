@@ -51,10 +51,10 @@ class TableHistory(HistoryOfSteps):
         self._cell = context.cell(OtsCell)
         self._table = self.name.replace("-", "_")
         endpoints = context.endpoints(self.name, self.config.clients, _USER)
-        self._clients: list[TableClient] = [self._cell.client(endpoint) for endpoint in endpoints]
+        self._clients: list[TableClient] = [self._cell.client(endpoint, is_of_workload=True) for endpoint in endpoints]
         brief = self._cell.config.client.model_copy(update=_BRIEF)
         pair = context.endpoints(f"{self.name}-tables", 2, _USER) if self.config.recreations else ()
-        self._brief = [self._cell.client(endpoint, config=brief) for endpoint in pair]
+        self._brief = [self._cell.client(endpoint, config=brief, is_of_workload=True) for endpoint in pair]
         self._is_done = False
         #: By client and row: the value that it saw last.
         self._seen: dict[tuple[int, str], str] = {}

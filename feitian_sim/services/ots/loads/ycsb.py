@@ -74,7 +74,8 @@ class YcsbClients:
         row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
         self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))
         self._clients: list[TableClient] = [
-            self._cell.client(endpoint) for endpoint in context.endpoints(self.name, config.processes, _USER)
+            self._cell.client(endpoint, is_of_workload=True)
+            for endpoint in context.endpoints(self.name, config.processes, _USER)
         ]
         self._rows = [client.rows for client in self._clients]
         self._draws: dict[int, Stream] = {}
