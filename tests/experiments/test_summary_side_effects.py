@@ -34,7 +34,10 @@ duration: 100s
 cluster: {racks: 1, machines_per_rack: 30, machine: {cores: 1}}
 fuxi: {masters: 1}
 load:
-  - {kind: fuxi-jobs, clients: 1, limit: 1, jobs: [{name: j, tasks: {a: {instances: 29, time: 10s, resources: {cpu: 1}}}}]}
+  - kind: fuxi-jobs
+    clients: 1
+    limit: 1
+    jobs: [{name: j, tasks: {a: {instances: 29, time: 10s, resources: {cpu: 1}}}}]
 """
 
 
