@@ -242,7 +242,7 @@ def _outcomes(done: StudyResult[Outcomes], points: Sequence[Point]) -> pd.DataFr
                 continue
             rows += [
                 (position, number, name, float(value), units.get(name, ""), isinstance(value, AtLeast), "")
-                for name, value in record.metrics.items()
+                for name, value in record.values.items()
             ]
     return pd.DataFrame(rows, columns=["point", "run", "metric", "value", "unit", "at_least", "error"])
 

@@ -271,6 +271,7 @@ METRICS: tuple[Metric, ...] = (
         energy_kwh,
         label="cluster energy",
         category="total",
+        measured_with=("hardware.energy",),
         better="lower",
     ),
     Metric(

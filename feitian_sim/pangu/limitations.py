@@ -86,6 +86,10 @@ def _rebuilds_several_pieces(run: MeasuredRun) -> bool:
     pangu, stripes = run.config(PanguConfig), run.value("pangu.groups_degraded_max_count")
     if pangu.code is None or pangu.scheme.fewest_fatal < 3 or not run.value("pangu.replicas_repaired_count"):
         return False
+    lazy_below = pangu.repair.lazy_below
+    if lazy_below is not None and lazy_below < pangu.scheme.fewest_fatal:
+        # A stripe that lacks one piece is not repaired.
+        return True
     # Over a long run, pieces that are lost one after the other also outnumber the stripes that are degraded at once.
     is_one_incident = run.duration_s <= _MAX_INCIDENT_S
     has_more_pieces = is_one_incident and run.value("pangu.replicas_repaired_count") > 1.1 * stripes

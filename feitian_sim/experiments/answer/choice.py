@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import format_quantity, format_row
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -75,6 +75,21 @@ def describe_misses(candidates: Sequence[Candidate]) -> list[str]:
         for candidate in candidates
         if candidate.misses
     ]
+
+
+def find_runner_up(candidates: Sequence[Candidate], choice: Choice, objective: Objective) -> tuple[str, str] | None:
+    """Return the name and the formatted value of the best candidate that meets the expectations and was not chosen."""
+    values = {
+        candidate.name: candidate.value
+        for candidate in candidates
+        if candidate.value is not None and not math.isnan(candidate.value) and not candidate.misses
+    }
+    others = [name for name in values if name not in choice.chosen]
+    if not choice.chosen or not others:
+        return None
+    name = (min if objective.better == "lower" else max)(others, key=values.__getitem__)
+    _, value = format_row([values[choice.chosen[0]], values[name]], objective.unit)
+    return name, value
 
 
 def _optimise(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose
+from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose, find_runner_up
 from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
 from feitian_sim.experiments.assessment.rows import (
@@ -20,7 +20,7 @@ from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.experiments.results.statistics import interval
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
-from feitian_sim.kernel.number_format import PROBABILITY, format_quantity, format_row
+from feitian_sim.kernel.number_format import PROBABILITY, format_quantity
 from feitian_sim.scenario.design_rows import PREFIX, find_row
 from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.metrics import MetricTable
@@ -92,11 +92,9 @@ def _qualify_choice(
     """Yield whether today's design ties, and the runner-up if the difference from it is that of a single layout."""
     if len(choice.chosen) > 1 and table.columns[0].name in choice.chosen:
         yield f"The tie includes the current design, {table.columns[0].name}."
-    values = {each.name: each.value for each in candidates if each.value is not None and not each.misses}
-    others = [name for name in values if name not in choice.chosen]
-    if others and all(len(column.assessments) < 2 for column in table.columns):
-        name = (min if goal.better == "lower" else max)(others, key=values.__getitem__)
-        _, value = format_row([values[choice.chosen[0]], values[name]], goal.unit)
+    runner_up = find_runner_up(candidates, choice, goal)
+    if runner_up and all(len(column.assessments) < 2 for column in table.columns):
+        name, value = runner_up
         yield f"The runner-up is {name} ({value}). Each has one layout: --runs 5 tests whether the difference is chance."
 
 

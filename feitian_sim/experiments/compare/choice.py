@@ -4,10 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from feitian_sim.experiments.answer.choice import Candidate, Choice, Objective, choose, describe_misses, format_miss
+from feitian_sim.experiments.answer.choice import (
+    Candidate,
+    Choice,
+    Objective,
+    choose,
+    describe_misses,
+    find_runner_up,
+    format_miss,
+)
 from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.kernel.measures.metric import AtLeast, upper_bound
+from feitian_sim.kernel.measures.phrases import join_words
 
 
 def _find_worst(comparison: Comparison, goal: Goal, labels: Sequence[str]) -> str | None:
@@ -24,6 +33,13 @@ def describe_limits(comparison: Comparison) -> list[str]:
         return ["The runs have different seeds and cannot be paired, so any difference may be chance."]
     if comparison.pair_count == 1:
         return ["One run of each variant cannot separate a difference from chance: use --runs 5 or more."]
+    if len(comparison.repeating) > 1:
+        is_every = len(comparison.repeating) == len(comparison.finished)
+        variants = "each variant" if is_every else f"each of {join_words(comparison.repeating)}"
+        return [
+            f"The runs of {variants} repeat one and the same run, so they count as one and give no interval. For "
+            "variation, add random faults or a workload with random arrivals, or compare on several traces."
+        ]
     return []
 
 
@@ -65,8 +81,13 @@ def choose_variant(comparison: Comparison) -> Choice:
     choice = choose(candidates, has_expectations=has_expectations, objective=objective, is_tie=is_tie)
     # The table shows what each variant misses.
     misses = describe_misses(candidates)
-    sentences = tuple(sentence for sentence in choice.sentences if sentence not in misses)
-    return Choice(tuple(variants[name] for name in choice.chosen), sentences)
+    sentences = [sentence for sentence in choice.sentences if sentence not in misses]
+    if goal and objective and (runner_up := find_runner_up(candidates, choice, objective)):
+        name, text = runner_up
+        lead = comparison.subtract(goal.metric, worst_points[choice.chosen[0]], worst_points[name])
+        if lead is None or lead.low is None:
+            sentences.insert(1, f"The runner-up is {name} ({text}). Whether the difference is chance is untested.")
+    return Choice(tuple(variants[name] for name in choice.chosen), tuple(sentences))
 
 
 def _list_misses(comparison: Comparison, labels: Sequence[str]) -> list[str]:

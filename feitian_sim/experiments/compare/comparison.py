@@ -11,7 +11,7 @@ from feitian_sim.experiments.answer.goals import Goal, goal_of, value_names
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
-from feitian_sim.experiments.results.manifest import RunRecord, list_reported
+from feitian_sim.experiments.results.manifest import RunRecord, find_always_idle, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.experiments.sweep.table_rows import TableRow
@@ -90,6 +90,10 @@ class Comparison:
     metric_labels: Mapping[str, str] = field(default_factory=dict)
     #: The rows of the Summary, the timeline and the workloads.
     rows: tuple[TableRow, ...] = ()
+    #: By label, the totals for which nothing happened in any run.
+    idle_totals: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    #: The variants whose runs all repeat one run, as on a replay. They say nothing about chance.
+    repeating: tuple[str, ...] = ()
 
     @cached_property
     def parts(self) -> dict[str, Comparison]:
@@ -185,9 +189,15 @@ class Comparison:
         if not ours:
             return None
         values = list(ours.values())
-        estimate = Estimate(metric, self.units.get(metric, ""), mean(values), interval_of(metric, values), len(values))
-        if self._is_of_one_layout(metric, label):
-            estimate = replace(estimate, interval=None)
+        is_one_sample = label in self.repeating or self._is_of_one_layout(metric, label)
+        estimate = Estimate(
+            name=metric,
+            unit=self.units.get(metric, ""),
+            value=mean(values),
+            interval=None if is_one_sample else interval_of(metric, values),
+            runs=len(values),
+            is_idle=metric in self.idle_totals.get(label, ()),
+        )
         return Cell(estimate, None if label == self.baseline else self.subtract(metric, label, self.baseline))
 
     def _is_of_one_layout(self, metric: str, label: str) -> bool:
@@ -203,6 +213,8 @@ class Comparison:
         both = [run for run, values in ours.items() if metric in values and metric in theirs.get(run, ())]
         if not both:
             return None
+        if label in self.repeating and other in self.repeating:
+            both = both[:1]
         rival_count = max(1, len(self.get_part(label).labels) - 1)
         found = difference(
             metric, [ours[run][metric] for run in both], [theirs[run][metric] for run in both], rival_count
@@ -214,6 +226,8 @@ class Comparison:
     def lost(self, label: str) -> tuple[int, int, float, float] | None:
         """Return (runs that lost data, all runs, low, high); low and high are the 95 % Wilson interval."""
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
+        if label in self.repeating:
+            lost = lost[:1]
         return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
 
     @cached_property
@@ -232,10 +246,23 @@ def comparison_of(
 ) -> Comparison:
     """Compare finished runs, each given with the label of its variant."""
     runs: dict[str, dict[int, Mapping[str, float]]] = {label: {} for label in labels}
+    idle_totals = {}
+    repeating = []
     for label in labels:
         own = [record for variant, record in records if variant == label]
         runs[label] = {record.run: values for record, values in zip(own, list_reported(own), strict=True)}
-    return Comparison(tuple(labels), baseline, runs, units)
+        idle_totals[label] = find_always_idle(own)
+        if len(own) > 1 and all(_has_same_values(record, own[0]) for record in own[1:]):
+            repeating.append(label)
+    return Comparison(tuple(labels), baseline, runs, units, idle_totals=idle_totals, repeating=tuple(repeating))
+
+
+def _has_same_values(record: RunRecord, other: RunRecord) -> bool:
+    """Whether two runs agree in every metric. Their digests may still differ, as by the names that a run draws."""
+    return record.metrics.keys() == other.metrics.keys() and all(
+        value == other.metrics[name] or (math.isnan(value) and math.isnan(other.metrics[name]))
+        for name, value in record.metrics.items()
+    )
 
 
 def _classify_runs(runs: Iterable[Mapping[str, float]]) -> RepairOutcome:

@@ -126,6 +126,7 @@ def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
         "at_least": isinstance(cell.estimate.value, AtLeast),
         "interval": None if cell.estimate.interval is None else [plain(bound) for bound in cell.estimate.interval],
         "runs": cell.estimate.runs,
+        **({"idle": True} if cell.estimate.is_idle else {}),
     }
     if cell.difference is not None and baseline is not None:
         bounds = row["at_least"], isinstance(baseline.estimate.value, AtLeast)

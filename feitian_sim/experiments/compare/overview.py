@@ -10,6 +10,7 @@ from typing import Any
 
 from feitian_sim.experiments.assessment.model import RepairOutcome
 from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.kernel.measures.phrases import capitalize
 
 Part = Mapping[str, Any]
@@ -80,6 +81,8 @@ def write_overview(document: Part, folder: Path) -> None:
 def _format_note(document: Part, metric: Part, label: str) -> str:
     cell = metric["variants"].get(label, {})
     notes = ["lower bound"] if cell.get("at_least") else []
+    if cell and (coverage := describe_coverage(cell["runs"], document["run_counts"][label])):
+        notes.append(f"mean of {coverage}")
     if cell.get("difference", {}).get("within_chance"):
         notes.append("within chance")
     if label in document["unrepaired"]:

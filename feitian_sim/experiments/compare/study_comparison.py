@@ -48,7 +48,8 @@ def add_measurements(comparison: Comparison, stored: Sequence[StoredRun], measur
         label: {number: {**values, **measurements.values[label][number]} for number, values in own.items()}
         for label, own in comparison.runs.items()
     }
-    units = dict(comparison.units)
+    # Look up each name: the units of filtered and plug-in metrics are derived on demand, and a copy would lack them.
+    units = {name: comparison.units.get(name, "") for name in comparison.metrics}
     units |= {name: quantity.unit for name, quantity in measurements.quantities.items()}
     burst_sizes = set()
     for run in stored:

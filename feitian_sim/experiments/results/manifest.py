@@ -53,12 +53,25 @@ class RunRecord:
     violation: tuple[str, ...] = ()
     #: Where its sample fell short. The metrics that they name are missing from ``metrics``.
     shortfalls: tuple[Shortfall, ...] = ()
+    #: The totals that are missing from ``metrics`` because nothing happened.
+    idle_totals: tuple[str, ...] = ()
+
+    @property
+    def values(self) -> dict[str, float]:
+        """What tables and statistics report: ``metrics``, and zero for each of ``idle_totals``."""
+        return self.metrics | dict.fromkeys(self.idle_totals, 0.0)
 
 
 def list_reported(records: Sequence[RunRecord]) -> list[dict[str, float]]:
     """Return the metrics of each run without those that any of them withholds, since a mean of the rest is biased."""
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
-    return [drop_withheld(record.metrics, shortfalls) if shortfalls else record.metrics for record in records]
+    return [drop_withheld(record.values, shortfalls) if shortfalls else record.values for record in records]
+
+
+def find_always_idle(records: Sequence[RunRecord]) -> frozenset[str]:
+    """Return the totals for which nothing happened in any run. Screens show them only on request."""
+    idle = frozenset(name for record in records for name in record.idle_totals)
+    return idle.difference(*(record.metrics for record in records))
 
 
 def check_format(folder: Path) -> Path:
@@ -192,7 +205,9 @@ def document(*, status: str, started: str, records: Sequence[RunRecord], **about
         "digest": total_digest([record.digest for record in records]) if records else "",
         "digests": [record.digest for record in records],
         "events": sum(record.events for record in records),
-        "runs_finished": [{key: value for key, value in asdict(run).items() if key != "metrics"} for run in records],
+        "runs_finished": [
+            {key: value for key, value in asdict(run).items() if key not in ("metrics", "idle_totals")} for run in records
+        ],
         "wall_start": started,
         "wall_end": wall_clock(),
         "cpu_seconds": round(sum(record.cpu_seconds for record in records), 3),

@@ -28,6 +28,8 @@ class Estimate:
     value: float
     interval: tuple[float, float] | None
     runs: int
+    #: Whether it is a total for which nothing happened in any run.
+    is_idle: bool = False
 
 
 def mean(values: Sequence[float]) -> float:
@@ -67,6 +69,11 @@ def over_runs(runs: Sequence[Mapping[str, float]], units: Mapping[str, str]) -> 
     """Return the mean and confidence interval of every metric, in order of first appearance."""
     names = dict.fromkeys(name for values in runs for name in values)
     return [_estimate(name, units.get(name, ""), [values[name] for values in runs if name in values]) for name in names]
+
+
+def describe_coverage(measured_count: int, run_count: int) -> str:
+    """Return ``2 of 5 runs`` for a mean over only some of the runs; empty if it covers all."""
+    return f"{measured_count} of {run_count} runs" if measured_count < run_count else ""
 
 
 def _estimate(name: str, unit: str, values: list[float]) -> Estimate:

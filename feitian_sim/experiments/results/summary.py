@@ -12,12 +12,12 @@ import csv
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.confinement import text_file, write_file
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, find_always_idle, list_reported
 from feitian_sim.experiments.results.statistics import Estimate, mean, over_runs
 from feitian_sim.kernel.measures.metric import AtLeast, Metric, without_kind
 from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
@@ -145,7 +145,8 @@ def definitions_of(metrics: Sequence[Metric]) -> dict[str, str]:
 
 def estimates(records: Sequence[RunRecord], units: Mapping[str, str]) -> tuple[Estimate, ...]:
     """Return each metric's mean and confidence interval over the runs."""
-    return tuple(over_runs(list_reported(records), units))
+    idle = find_always_idle(records)
+    return tuple(replace(each, is_idle=each.name in idle) for each in over_runs(list_reported(records), units))
 
 
 def metric_row(estimate: Estimate) -> dict[str, Any]:
@@ -159,6 +160,7 @@ def metric_row(estimate: Estimate) -> dict[str, Any]:
         "unit": estimate.unit,
         "interval": low_high,
         "runs": estimate.runs,
+        **({"idle": True} if estimate.is_idle else {}),
     }
 
 
@@ -216,7 +218,7 @@ def write_csv(
         writer.writerow((*axes, *CSV_COLUMNS))
         for number, record in enumerate(records):
             point = values[number] if values else ()
-            for name, value in record.metrics.items():
+            for name, value in record.values.items():
                 writer.writerow(
                     (*point, record.run, name, plain(value), units.get(name, ""), int(isinstance(value, AtLeast)))
                 )

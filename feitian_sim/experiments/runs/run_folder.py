@@ -77,6 +77,7 @@ def write_run(path: Path, final: Path, done: Done) -> None:
             **({"violation": record.violation} if record.violation else {}),
             **({"shortfalls": list(map(_describe_shortfall, record.shortfalls))} if record.shortfalls else {}),
             "metrics": {name: plain(value) for name, value in record.metrics.items()},
+            "idle_totals": record.idle_totals,
             # For each value that is a lower bound, its upper bound; null when that is not known.
             "at_most": {
                 name: plain(value.maximum) for name, value in record.metrics.items() if isinstance(value, AtLeast)
@@ -161,6 +162,7 @@ def read_record(path: Path) -> RunRecord | None:
             read_diagnostics(about),
             tuple(about.get("violation", ())),
             tuple(Shortfall(**fields) for fields in about.get("shortfalls", ())),
+            tuple(about.get("idle_totals", ())),
         )
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return None

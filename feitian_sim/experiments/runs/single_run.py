@@ -124,6 +124,7 @@ def run_once(
         diagnostics=ran.diagnostics,
         violation=(str(ran.violation), *getattr(ran.violation, "__notes__", ())) if ran.violation else (),
         shortfalls=ran.shortfalls,
+        idle_totals=ran.idle_totals,
     )
     _unfreed_s += record.cpu_seconds
     return Done(record, ran.facts, ran.tables, recorder)

@@ -300,7 +300,7 @@ class _Simulator:
             self.failures.append(create_warning("probe-failed", f"a run with {task.variant} failed: {outcome}"))
             return None
         self.digests.append(outcome.digest)
-        value = outcome.metrics.get(self.metric, math.nan)
+        value = outcome.values.get(self.metric, math.nan)
         return value if math.isfinite(value) else None
 
     def explain_omission(self, setting: Setting) -> str:

@@ -111,7 +111,7 @@ def _write_results(
     duration_s = loaded.scenario.duration / SECOND
     if number == 0:
         duration_s = json.loads((first / "summary.json").read_bytes())["duration_s"]
-    values = {estimate.name: estimate.value for estimate in summary.metrics}
+    values = {estimate.name: estimate.value for estimate in summary.metrics if not estimate.is_idle}
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
     answer = answer_of(loaded, first, stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
     answer = replace(answer, violated_run=number)

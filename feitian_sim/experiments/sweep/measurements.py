@@ -82,8 +82,6 @@ class Quantity:
     needs_positive: bool = False
     #: The name of the subsystem whose state it measures, or empty.
     system: str = ""
-    #: Whether it is the duration of background work. A run without that work has no value, since zero reads as instant.
-    is_work: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,7 +130,7 @@ def measure_runs(runs: Sequence[StoredRun]) -> Measurements:
                 continue
             if not is_complete:
                 withheld.append((run.label, name))
-            elif not quantity.is_work:
+            else:
                 own[name] = 0
     for label, name in withheld:
         for own in values[label].values():
@@ -229,7 +227,7 @@ def _measure_work(timeline: Timeline, work: Effect, indices: Sequence[int]) -> _
     total_s = fsum(segment.end_s - segment.start_s for segment in segments)
     is_open = any(cause.end_s is None for cause in _list_causes(segments[-1], work))
     quantity = _create_timeline_quantity(f"incident.{work}_s", f"{_WORK[work]}, total time", "s")
-    return _Measurement(replace(quantity, is_work=True), AtLeast(total_s) if is_open else total_s)
+    return _Measurement(quantity, AtLeast(total_s) if is_open else total_s)
 
 
 def _measure_workload(

@@ -157,7 +157,7 @@ def write_results(study: Study, outcomes: Outcomes, measurements: Measurements, 
                 "axes": dict(point.values),
                 "run": record.run,
                 "digest": record.digest,
-                "metrics": {name: summaries.plain(value) for name, value in record.metrics.items()},
+                "metrics": {name: summaries.plain(value) for name, value in record.values.items()},
             }
             for point, record in outcomes.records
         ],

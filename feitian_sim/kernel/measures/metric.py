@@ -4,7 +4,7 @@ Each subsystem declares its metrics in ``metrics.py`` as a tuple of :class:`Metr
 the report read them there. Most are computed by one of the functions here: :func:`count`, :func:`total`, :func:`largest`,
 :func:`lasted`, :func:`failovers`. A metric of many values (the latency of each operation) is expanded to the statistics
 ``.mean .p50 .p95 .p99 .max .count``, some also to ``.p999``, the 99.9th percentile. A metric with nothing to measure in a
-run is absent from it, not zero.
+run is absent from it. The statistics over runs count an absent total as zero: see :func:`list_idle_totals`.
 
 A repair, a job or a read may still be open when the run ends. A metric of durations counts its elapsed time
 (:class:`Durations`), and values that it could raise are lower bounds (:class:`AtLeast`). There are two kinds of open
@@ -20,7 +20,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import KW_ONLY, dataclass, field, replace
 from operator import methodcaller
 from typing import Any, Literal
@@ -585,6 +585,24 @@ class Metric:
     kinds: Kinds | None = None
     #: The optional keys of a subsystem's section without which there is nothing to measure: ``pangu.survey``.
     needs: tuple[str, ...] = ()
+    #: Whether it adds up over the run. None leaves that to the category: see :attr:`total_name`.
+    cumulative: bool | None = None
+    #: For a metric that only some models or settings measure: the kinds of fact of which such a run has at least one.
+    #: In any other run the value is unknown, so it does not count as zero.
+    measured_with: tuple[str, ...] = ()
+
+    @property
+    def total_name(self) -> str | None:
+        """The name of its value that is zero if nothing happened; None if it has none.
+
+        That is a total, a loss or a failure other than a ratio, and the count of a sample of durations.
+        """
+        if self.statistics:
+            return f"{self.id}.count" if self.unit == "s" else None
+        is_total = self.cumulative
+        if is_total is None:
+            is_total = self.category in ("total", "loss", "failure") and self.unit != "ratio"
+        return self.id if is_total else None
 
     @property
     def statistic_names(self) -> tuple[str, ...]:
@@ -629,12 +647,33 @@ def measure(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]:
 
 def measure_kinds(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]:
     """The values per machine kind and fault kind, of the metrics that have such a breakdown."""
+    values: dict[str, float] = {}
+    for metric, of_kind in _break_down(metrics, tables):
+        values.update(metric.values(of_kind))
+    return values
+
+
+def _break_down(metrics: Iterable[Metric], tables: Tables) -> Iterator[tuple[Metric, Tables]]:
+    """Yield each metric that has a breakdown once for each kind in the run, with the tables of that kind."""
     by_kinds: dict[Kinds, list[Metric]] = {}
     for metric in metrics:
         if metric.kinds is not None:
             by_kinds.setdefault(metric.kinds, []).append(metric)
-    values: dict[str, float] = {}
     for kinds, of_kinds in by_kinds.items():
         for kind, of_kind in kinds.tables(tables).items():
-            values |= measure([metric.of_kind(kind) for metric in of_kinds], of_kind)
-    return values
+            for metric in of_kinds:
+                yield metric.of_kind(kind), of_kind
+
+
+def list_idle_totals(metrics: Iterable[Metric], tables: Tables, values: Mapping[str, float]) -> list[str]:
+    """Return the names of the totals that are missing from the ``values`` of a run because nothing happened.
+
+    They are zero, and a mean over runs that left them out would be too high.
+    """
+    totals = [
+        metric
+        for metric in metrics
+        if metric.total_name and (not metric.measured_with or any(map(tables.count, metric.measured_with)))
+    ]
+    totals += [metric for metric, _ in _break_down(totals, tables)]
+    return [name for metric in totals if (name := metric.total_name) and name not in values]

@@ -64,7 +64,8 @@ def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> 
         amount = tables.last(_AUDIT, column)
         return repair_total(amount, tables) if of_repair and amount is not None else amount
 
-    return Metric(f"pangu.{column}", "B", f"{text} ({_AUDIT}).", compute, label=label, category="total")
+    definition = f"{text} ({_AUDIT})."
+    return Metric(f"pangu.{column}", "B", definition, compute, label=label, category="total", measured_with=(_AUDIT,))
 
 
 METRICS: tuple[Metric, ...] = (
@@ -110,6 +111,7 @@ METRICS: tuple[Metric, ...] = (
         total(_WINDOW, "requests"),
         label="requests simulated",
         category="total",
+        measured_with=(_PLACED,),
     ),
     Metric(
         "pangu.groups_unaccounted_count",
@@ -166,6 +168,7 @@ METRICS: tuple[Metric, ...] = (
         count(_LOST, if_any=_PLACED),
         label="data loss events",
         category="loss",
+        measured_with=(_PLACED,),
         better="lower",
     ),
     Metric(
@@ -175,6 +178,7 @@ METRICS: tuple[Metric, ...] = (
         lambda tables: tables.total(_LOST, "size_bytes") if tables.count(_PLACED) else None,
         label="data lost",
         category="loss",
+        measured_with=(_PLACED,),
         better="lower",
     ),
     Metric(
@@ -185,6 +189,7 @@ METRICS: tuple[Metric, ...] = (
         unavailable_s,
         label="time with unavailable chunks",
         category="failure",
+        measured_with=(_PLACED,),
         better="lower",
     ),
 )

@@ -267,6 +267,7 @@ METRICS: tuple[Metric, ...] = (
         time_at_risk_s,
         label="time degraded",
         category="duration",
+        cumulative=True,
         better="lower",
         headline=True,
     ),
@@ -386,6 +387,7 @@ METRICS: tuple[Metric, ...] = (
         _of_clients(longest_pause_s),
         label="longest Pangu client stall",
         category="failure",
+        cumulative=False,
         better="lower",
     ),
     Metric(
@@ -423,6 +425,7 @@ METRICS: tuple[Metric, ...] = (
         restored_s,
         label="repair after detection",
         category="duration",
+        cumulative=True,
         better="lower",
         headline=True,
     ),
@@ -454,6 +457,7 @@ METRICS: tuple[Metric, ...] = (
         critical_group_s,
         label="chunk time without redundancy",
         category="duration",
+        cumulative=True,
         better="lower",
     ),
     Metric(
@@ -464,6 +468,7 @@ METRICS: tuple[Metric, ...] = (
         partial(Tables.last, kind="pangu.survival", column="under_replicated"),
         label="chunks degraded",
         category="failure",
+        measured_with=("pangu.survival",),
         better="lower",
     ),
     Metric(
@@ -474,6 +479,7 @@ METRICS: tuple[Metric, ...] = (
         replicas_missing,
         label="missing replicas",
         category="failure",
+        measured_with=("pangu.redundancy",),
         better="lower",
     ),
     Metric(
@@ -608,6 +614,7 @@ METRICS: tuple[Metric, ...] = (
         acknowledged_lost,
         label="files with lost writes",
         category="loss",
+        measured_with=("pangu.acknowledged_files",),
         better="lower",
     ),
     Metric(

@@ -305,6 +305,7 @@ METRICS: tuple[Metric, ...] = (
         balancing_s,
         label="rebalancing time",
         category="duration",
+        cumulative=True,
         better="lower",
         headline=True,
     ),

@@ -40,6 +40,7 @@ def _where_configured(metric: Metric) -> Metric:
         definition=f"{metric.definition} Measured where pangu.redundancy is set.",
         compute=lambda tables: metric.compute(tables) if any(map(tables.count, kinds)) else None,
         needs=("pangu.redundancy",),
+        measured_with=kinds,
     )
 
 

@@ -10,12 +10,14 @@ from pathlib import Path
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
+from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel.number_format import counted, format_number, format_row
 from feitian_sim.report.commands import sweep
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.data.variant_table import Part, read_comparison_table
+from feitian_sim.report.data.variant_table import Part, is_always_idle, read_comparison_table
 from feitian_sim.report.model import Cell, Heading, Mark, Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.sections.estimates import add_coverage
 from feitian_sim.report.sections.variants import Line, explain_marks, format_intervals, list_failures, tabulate_variants
 
 #: Under conditions: the values by variant, and the recovery.
@@ -63,7 +65,7 @@ def describe_comparison(document: Part) -> Report:
     ]
     by_name = {metric["name"]: metric for metric in document["metrics"]}
     goals = [by_name[name] for name in document["selected"] or document["goals"] if name in by_name]
-    others = [metric for metric in document["metrics"] if metric not in goals]
+    others = [metric for metric in document["metrics"] if metric not in goals and not is_always_idle(metric)]
     sections: list[Section] = [
         *main,
         replace(legend, sentences=[*legend.sentences, *consequences]),
@@ -141,6 +143,8 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
         cells = metric["variants"]
         rows.append(Heading(metric["label"]))
         means = format_row([measured(cell) for cell in cells.values()], metric["unit"])
+        coverages = [describe_coverage(cell["runs"], document["run_counts"][label]) for label, cell in cells.items()]
+        means = list(map(add_coverage, means, coverages))
         ends = [cell["interval"] if None not in (cell["interval"] or ()) else None for cell in cells.values()]
         for label, *estimate in zip(cells, means, format_intervals(ends, metric["unit"]), strict=True):
             change = ["", "", ""]

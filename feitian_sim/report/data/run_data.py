@@ -18,6 +18,7 @@ from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import withhold_copy_times
 from feitian_sim.experiments.results.confinement import check_tree, confined
+from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
 from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel import EnvironmentFailure
@@ -39,6 +40,10 @@ class Quantity:
     #: The upper limit is None where an operation had not ended.
     interval: tuple[float, float | None] | None
     runs: int
+    #: Such as ``2 of 5 runs`` if only some runs have a value; empty otherwise.
+    coverage: str = ""
+    #: Whether it is a total for which nothing happened in any run.
+    is_idle: bool = False
 
 
 class RunData:
@@ -53,7 +58,7 @@ class RunData:
     @cached_property
     def quantities(self) -> tuple[Quantity, ...]:
         """The rows of the summary, one per metric and statistic."""
-        return tuple(_quantity(row) for row in self._summary.get("metrics", ()))
+        return tuple(_quantity(row, self._summary["runs"]) for row in self._summary.get("metrics", ()))
 
     @cached_property
     def expectations(self) -> tuple[Verdict, ...]:
@@ -160,7 +165,7 @@ def read_document(path: Path) -> dict[str, Any]:
     return document
 
 
-def _quantity(row: Mapping[str, Any]) -> Quantity:
+def _quantity(row: Mapping[str, Any], run_count: int) -> Quantity:
     interval = row.get("interval")
     return Quantity(
         metric=str(row["name"]),
@@ -170,6 +175,8 @@ def _quantity(row: Mapping[str, Any]) -> Quantity:
         definition=str(row.get("definition", "")),
         interval=(interval[0], interval[1]) if interval else None,
         runs=int(row["runs"]),
+        coverage=describe_coverage(row["runs"], run_count),
+        is_idle=bool(row.get("idle")),
     )
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE
+from feitian_sim.experiments.results.statistics import describe_coverage
 from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.experiments.sweep.table_rows import TableRow
@@ -28,6 +29,10 @@ class VariantValue:
     chance_mark: str = ""
     #: The published or closed-form value, if there is one.
     reference: float | None = None
+    #: Such as ``2 of 5 runs`` if only some runs have a value; empty otherwise.
+    coverage: str = ""
+    #: Whether it is a total for which nothing happened in any run.
+    is_idle: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -88,11 +93,15 @@ def read_sweep_rows(summary: Part, definitions: Sequence[TableRow]) -> list[Vari
         {estimate["name"]: estimate for estimate in (*point.get("metrics", ()), *point.get("measurements", ()))}
         for point in _list_points(summary)
     ]
+    run_counts = [len(point.get("digests", ())) for point in _list_points(summary)]
     rows = []
     for definition in definitions:
         name = definition.name
         first = next((own[name] for own in variants if name in own), {"label": definition.label, "unit": ""})
-        values = [_read_value(definition, own.get(name), own.get(SIMULATED_SHARE)) for own in variants]
+        values = [
+            _read_value(definition, own.get(name), own.get(SIMULATED_SHARE), run_count=run_count)
+            for own, run_count in zip(variants, run_counts, strict=True)
+        ]
         rows.append(VariantRow(definition=definition, title=first["label"], unit=first["unit"], values=values))
     return rows
 
@@ -126,17 +135,20 @@ def read_comparison_rows(document: Part, definitions: Sequence[TableRow], labels
         values = []
         for label in labels:
             estimate = metric["variants"].get(label)
+            run_count = document["run_counts"].get(label, 0)
             values.append(
                 _read_value(
                     definition,
                     estimate,
                     shares.get(label),
-                    chance_mark=_choose_chance_mark(estimate, document["run_counts"].get(label, 0)),
+                    run_count=run_count,
+                    chance_mark=_choose_chance_mark(estimate, run_count),
                     reference=reference["values"].get(label),
                 )
             )
-        is_absent = not any(value and (value.mean or definition.group != TIMELINE_TITLE) for value in values)
-        if not (is_absent and metric["variants"] and document["conditions"]):
+        measured_values = [value for value in values if value and not value.is_idle]
+        is_absent = not any(value.mean or definition.group != TIMELINE_TITLE for value in measured_values)
+        if not (is_absent and not is_always_idle(metric) and document["conditions"]):
             rows.append(
                 VariantRow(
                     definition=definition,
@@ -147,6 +159,11 @@ def read_comparison_rows(document: Part, definitions: Sequence[TableRow], labels
                 )
             )
     return rows
+
+
+def is_always_idle(metric: Part) -> bool:
+    """Return whether no run of any variant had anything to measure for an entry of ``metrics`` in comparison.json."""
+    return all(cell.get("idle") for cell in metric["variants"].values())
 
 
 def list_definitions(document: Part, expected: Sequence[str]) -> list[TableRow]:
@@ -172,6 +189,7 @@ def _read_value(
     estimate: Part | None,
     simulated_share: Part | None,
     *,
+    run_count: int,
     chance_mark: str = "",
     reference: float | None = None,
 ) -> VariantValue | None:
@@ -185,6 +203,8 @@ def _read_value(
         is_estimate=definition.counts_requests and is_sampled,
         chance_mark=chance_mark,
         reference=reference,
+        coverage=describe_coverage(estimate["runs"], run_count),
+        is_idle=bool(estimate.get("idle")),
     )
 
 

@@ -12,6 +12,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Priority, Row, Section, Table
+from feitian_sim.report.sections.estimates import add_coverage
 from feitian_sim.report.sections.summary import format_value_and_interval
 
 INTERVAL_LEGEND = "Values are means over the runs, with the 95 % confidence interval in parentheses."
@@ -22,10 +23,11 @@ def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> 
     for rollout in rollouts_of(run):
         yield _tabulate_rollout(rollout, scope)
     yield _tabulate_traces(run)
+    quantities = [quantity for quantity in data.quantities if not quantity.is_idle]
     yield Table(
         title="All metrics",
         columns=("", ""),
-        rows=[Row((quantity.metric, format_estimate(quantity)), [quantity.metric]) for quantity in data.quantities],
+        rows=[Row((quantity.metric, format_estimate(quantity)), [quantity.metric]) for quantity in quantities],
         numeric=[1],
         legend=INTERVAL_LEGEND
         if run_count > 1
@@ -34,7 +36,7 @@ def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> 
     )
     yield _tabulate_conditions(data, run, run_count)
     # The statistics of a metric share its definition.
-    groups = groupby(data.quantities, key=lambda quantity: (part_of(quantity.metric), quantity.definition))
+    groups = groupby(quantities, key=lambda quantity: (part_of(quantity.metric), quantity.definition))
     firsts = [next(group) for _, group in groups]
     yield Table(
         title="Definitions of the metrics",
@@ -46,9 +48,9 @@ def describe_details(data: RunData, run: Tables, run_count: int, scope: str) -> 
 
 
 def format_estimate(quantity: Quantity) -> str:
-    """Format a value, followed by its confidence interval if the runs differ."""
+    """Format a value, followed by its confidence interval if the runs differ, and by its coverage."""
     value, interval = format_value_and_interval(quantity)
-    return f"{value} ({interval})" if interval else value
+    return add_coverage(f"{value} ({interval})" if interval else value, quantity.coverage)
 
 
 def describe_outcome(rollout: RolloutHistory) -> str:

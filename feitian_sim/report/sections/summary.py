@@ -7,7 +7,13 @@ from feitian_sim.experiments.answer.simulated_share import describe_model, is_re
 from feitian_sim.kernel.number_format import format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
 from feitian_sim.report.model import Cell, Mark, Row, Table, Tile
-from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, ESTIMATE_MARK, format_count
+from feitian_sim.report.sections.estimates import (
+    COVERAGE_LEGEND,
+    ESTIMATE_LEGEND,
+    ESTIMATE_MARK,
+    add_coverage,
+    format_count,
+)
 
 NOT_MEASURED = "nothing to measure"
 
@@ -40,6 +46,7 @@ def tabulate_summary(data: RunData) -> Table:
         value, interval = format_value_and_interval(quantity) if quantity else (NOT_MEASURED, "")
         if quantity and quantity.value is not None and data.answer.sampled_loads and is_request_count(entry.name):
             value = format_count(quantity.value, is_estimate=True)
+        value = add_coverage(value, quantity.coverage if quantity else "")
         cells = ["" if entry.group == previous_group else entry.group, entry.label, value]
         rows.append(Row([*cells, interval] if has_intervals else cells, [entry.name]))
         previous_group = entry.group
@@ -48,6 +55,8 @@ def tabulate_summary(data: RunData) -> Table:
         legend.append("> marks a lower bound: what it measures had not ended when the run did.")
     if any(str(row.cells[2]).startswith(ESTIMATE_MARK) for row in rows):
         legend.append(ESTIMATE_LEGEND)
+    if any(quantities[entry.name].coverage for entry in data.answer.summary if entry.name in quantities):
+        legend.append(COVERAGE_LEGEND)
     return Table(
         title="Summary",
         columns=("", "", "mean", "95 % confidence interval") if has_intervals else ("", "", ""),
@@ -67,6 +76,8 @@ def list_summary_tiles(data: RunData) -> list[Tile]:
         quantity = quantities.get(entry.name)
         value, interval = format_value_and_interval(quantity) if quantity else ("-", "")
         notes = [] if quantity else [NOT_MEASURED]
+        if quantity and quantity.coverage:
+            notes.append(f"mean of {quantity.coverage}")
         if interval:
             notes.append(f"95 % interval: {interval}")
         if value.startswith((">", "≥")):

@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.number_format import counted, format_row, format_seconds
 from feitian_sim.report.data.variant_table import VariantRow, VariantTable, VariantVerdict
 from feitian_sim.report.model import SYMBOLS, Cell, Heading, Mark, Priority, Row, Table, Text
-from feitian_sim.report.sections.estimates import ESTIMATE_LEGEND, format_count
+from feitian_sim.report.sections.estimates import COVERAGE_LEGEND, ESTIMATE_LEGEND, add_coverage, format_count
 from feitian_sim.report.sections.workloads import RATE_LEGEND
 
 #: With more variants, the screen has the minimum and the maximum of each row.
@@ -91,7 +91,9 @@ def explain_marks(tables: Sequence[VariantTable], baseline: str = "") -> Text:
     known = [value for value in values if value]
     verdicts = [each.verdict for table in tables for row in table.expectations.values() for each in row if each]
     has_means = any(count > 1 for table in tables for count in table.run_counts)
-    sentences = ["Values are means over the runs that measured them."] if has_means else []
+    sentences = ["Values are means over the runs."] if has_means else []
+    if any(value.coverage for value in known):
+        sentences.append(COVERAGE_LEGEND)
     if any(verdict.runs_failed for verdict in verdicts):
         worst = ", with the value of the worst run and the number of runs that failed" if has_means else ""
         sentences.append(f"{SYMBOLS[Mark.FAILING]} marks a failed expectation{worst}.")
@@ -165,6 +167,7 @@ def _format_row(row: VariantRow) -> list[Line]:
     cells = []
     for value, text in zip(row.values, texts, strict=False):
         number = format_count(value.mean, is_estimate=True) if value and value.is_estimate else text
+        number = add_coverage(number, value.coverage if value else "")
         cells.append(Cell(f"{value.chance_mark} {number}" if value and value.chance_mark else number))
     line = Line(group=definition.group, label=definition.label, cells=cells, numbers=means, metrics=[definition.name])
     if all(reference is None for reference in references):

@@ -42,7 +42,7 @@ from feitian_sim.kernel import (
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, format_warnings, sort_diagnostics
-from feitian_sim.kernel.measures.metric import Tables, measure, measure_kinds
+from feitian_sim.kernel.measures.metric import Tables, list_idle_totals, measure, measure_kinds
 from feitian_sim.kernel.measures.plugin_metrics import list_plugin_metrics
 from feitian_sim.kernel.measures.shortfall import Refined, Shortfall, drop_withheld, read_shortfalls
 from feitian_sim.kernel.measures.unfinished import Violated
@@ -172,6 +172,22 @@ class RunResult:
         """The value of every measurable metric that is not withheld, both overall and per kind of machine or fault."""
         metrics = [*self.library, *list_plugin_metrics(self.tables)]
         return drop_withheld(measure(metrics, self.tables) | measure_kinds(metrics, self.tables), self.shortfalls)
+
+    @cached_property
+    def idle_totals(self) -> tuple[str, ...]:
+        """The totals of the scenario's systems and loads that :attr:`metrics` lacks because nothing happened.
+
+        A run that a violation has stopped has none, since it may lack the facts that report its totals.
+        """
+        if self.violation:
+            return ()
+        scenario = self.loaded.scenario
+        kinds = load_kinds(scenario.used)
+        of_any_load = {metric.id for kind in kinds for metric in kind.metrics}
+        of_own_loads = {metric.id for kind in kinds if kind.name in scenario.load_kinds for metric in kind.metrics}
+        metrics = [metric for metric in self.library if metric.id in of_own_loads or metric.id not in of_any_load]
+        zeros = dict.fromkeys(list_idle_totals(metrics, self.tables, self.metrics), 0.0)
+        return tuple(drop_withheld(zeros, self.shortfalls))
 
 
 def _simulation(
