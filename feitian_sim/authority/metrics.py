@@ -14,6 +14,7 @@ METRICS: tuple[Metric, ...] = (
         total(_TOTALS, "checked"),
         label="authorisation checks",
         category="total",
+        measured_with=(_TOTALS,),
     ),
     Metric(
         "zhongkui.denied_count",
@@ -22,6 +23,7 @@ METRICS: tuple[Metric, ...] = (
         total(_TOTALS, "denied"),
         label="denied requests",
         category="failure",
+        measured_with=(_TOTALS,),
     ),
     Metric(
         "zhongkui.verified_count",
@@ -30,6 +32,7 @@ METRICS: tuple[Metric, ...] = (
         total(_TOTALS, "verified"),
         label="capability signatures verified",
         category="total",
+        measured_with=(_TOTALS,),
     ),
     Metric(
         "zhongkui.cpu_s",
@@ -38,6 +41,7 @@ METRICS: tuple[Metric, ...] = (
         total(_TOTALS, "cpu_s"),
         label="CPU time for authorisation",
         category="total",
+        measured_with=(_TOTALS,),
         better="lower",
     ),
 )

@@ -94,6 +94,10 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("piecewise-repair", ["pangu.redundancy=rs-4-3"],
      REPAIRED | {"pangu.groups_degraded_max_count": 10, "pangu.replicas_repaired_count": 20},
      {"pangu.replicas_repaired_count": 10}),
+    # Lazy repair waits until a stripe lacks two shards. At a threshold of 4, it repairs the first one at once.
+    ("piecewise-repair", ["pangu.redundancy=rs-4-3", "pangu.repair.lazy_below=3"],
+     REPAIRED | {"pangu.groups_degraded_max_count": 10, "pangu.replicas_repaired_count": 10},
+     "pangu.repair.lazy_below=4"),
     ("zone-placement", [FUXI, "cluster.zones={count: 2, latency: 50ms}"], JOBS | {"hardware.cross_zone_bytes": 1e9},
      ZONES),
     ("job-masters", ["fuxi={application_master: {cores: 20}, schedule: {master_share: 0.5}}", GANG % "false"],

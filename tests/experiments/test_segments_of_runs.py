@@ -268,7 +268,7 @@ def _check_comparison(runs: list[CheckedRun]) -> None:
         (values,) = comparison.runs[label].values()
         compared = {name: values[name] for name in comparison.derived if name in values}
         expected = _list_compared(run, has_equal_lengths=runs[0].duration_s == runs[1].duration_s)
-        expected = {name: 0.0 for name in comparison.derived if name.startswith("outage.")} | expected
+        expected = {name: 0.0 for name in comparison.derived if name.startswith(("outage.", "incident."))} | expected
         # The oracle has no rule for the other values, which the tests of the table of variants check.
         compared = {name: value for name, value in compared.items() if _CHECKED.fullmatch(name)}
         assert compared == pytest.approx(expected)

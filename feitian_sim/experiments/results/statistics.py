@@ -1,8 +1,9 @@
 """Statistics over runs: the mean of each metric and its 95 % confidence interval by Student's t.
 
 Runs are independent replications (substreams of one seed), so their values are a sample. A single run has no interval. A
-metric that is missing from some runs is averaged over the others, and their number is given. Where an operation of some
-run had not ended, the mean is a lower bound and its interval has no upper limit.
+total is zero in a run where nothing happened. Any other metric that is missing from some runs is averaged over the
+others, and their number is given. Where an operation of some run had not ended, the mean is a lower bound and its
+interval has no upper limit.
 """
 
 from __future__ import annotations
