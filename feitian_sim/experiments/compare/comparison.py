@@ -226,8 +226,6 @@ class Comparison:
     def lost(self, label: str) -> tuple[int, int, float, float] | None:
         """Return (runs that lost data, all runs, low, high); low and high are the 95 % Wilson interval."""
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
-        if label in self.repeating:
-            lost = lost[:1]
         return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
 
     @cached_property
