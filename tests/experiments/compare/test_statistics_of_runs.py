@@ -128,7 +128,7 @@ def test_runs_without_a_repair_count_in_the_mean():
     for variant, replica_count in results.values("pangu.replicas_repaired_count").items():
         # A few shards are shorter than a chunk.
         assert results.values(WRITTEN)[variant] == pytest.approx(replica_count * REPLICA_BYTES, rel=0.02)
-    assert (results.summary["metric"] == WRITTEN).sum() == 12
+    assert (results.directory / "summary.csv").read_text(encoding="utf-8").count(f",{WRITTEN},") == 12
     (repair_time,) = (row for row in results.document["metrics"] if row["name"] == "incident.repair_s")
     assert [cell["runs"] for cell in repair_time["variants"].values()] == [6, 6]
 
