@@ -58,7 +58,7 @@ class RunData:
     @cached_property
     def quantities(self) -> tuple[Quantity, ...]:
         """The rows of the summary, one per metric and statistic."""
-        return tuple(_quantity(row, self._summary["runs"]) for row in self._summary.get("metrics", ()))
+        return tuple(_quantity(row, self._summary.get("runs", 1)) for row in self._summary.get("metrics", ()))
 
     @cached_property
     def expectations(self) -> tuple[Verdict, ...]:
