@@ -11,7 +11,14 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall, add_withheld, find_shortfall, list_withheld_names
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
-from feitian_sim.runtime.workload_metrics import LATENCY, format_name, list_names, list_values, list_workloads
+from feitian_sim.runtime.workload_metrics import (
+    LATENCY,
+    WORKLOAD_METRICS,
+    format_name,
+    list_names,
+    list_values,
+    list_workloads,
+)
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load_kinds import load_kinds
@@ -101,6 +108,13 @@ def list_load_metrics(loads: Sequence[LoadResult]) -> dict[str, float]:
         if load.has_requests and not load.is_withheld:
             values |= list_values(load.name, load.total)
     return values
+
+
+def list_idle_load_totals(loads: Sequence[LoadResult]) -> list[str]:
+    """Return the names of the totals of the workloads that made no request in a run, and so have no row in its table."""
+    idle = [load.name for load in loads if not load.has_requests and not load.is_withheld]
+    totals = [metric for metric in WORKLOAD_METRICS if metric.total_name]
+    return [format_name(metric, workload) for workload in idle for metric in totals]
 
 
 def name_withheld_cells(scenario: Scenario, shortfall: Shortfall) -> Shortfall:

@@ -16,6 +16,7 @@ from typing import cast
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import (
     LoadResult,
+    list_idle_load_totals,
     list_load_metrics,
     measure_loads,
     name_withheld_cells,
@@ -138,6 +139,7 @@ def run_once(
         diagnostics=ran.diagnostics,
         violation=(str(ran.violation), *getattr(ran.violation, "__notes__", ())) if ran.violation else (),
         shortfalls=tuple(name_withheld_cells(loaded.scenario, shortfall) for shortfall in ran.shortfalls),
+        idle_totals=(*ran.idle_totals, *list_idle_load_totals(loads)),
     )
     _unfreed_s += record.cpu_seconds
     return Done(record, ran.facts, ran.tables, recorder, loads=loads, timeline=timeline)
