@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.kernel.measures.metric import Metric, total
+from feitian_sim.runtime.leaderless import Leadership
 
 _TOTALS = "zhongkui.totals"
+
+LEADERSHIP = Leadership(system="zhongkui", title="Zhongkui", services=("zhongkui",))
 
 METRICS: tuple[Metric, ...] = (
     Metric(
@@ -44,4 +47,5 @@ METRICS: tuple[Metric, ...] = (
         measured_with=(_TOTALS,),
         better="lower",
     ),
+    LEADERSHIP.create_metric(),
 )

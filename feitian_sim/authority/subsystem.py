@@ -14,6 +14,7 @@ ZHONGKUI = Subsystem(
     description="Keys and capabilities.",
     title="Zhongkui (security)",
     summary=(
+        SummaryRow("zhongkui.leaderless_s.max", "Longest time without a leader"),
         if_positive("zhongkui.attempts_count", "Attack requests"),
         SummaryRow(
             "zhongkui.unauthorised_count",
@@ -32,6 +33,7 @@ ZHONGKUI = Subsystem(
     },
     elected=("zhongkui.authority",),
     metrics=metrics.METRICS,
+    periods=metrics.LEADERSHIP.list_periods,
     loads=(
         LoadKind(
             KeyRotationLoad, "feitian_sim.authority.loads.key_rotation:KeyRotation", needs=("nuwa",), disruptive=True

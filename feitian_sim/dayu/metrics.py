@@ -8,8 +8,11 @@ from typing import Any
 
 import numpy as np
 
+from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.intervals import Interval, lengths
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Kinds, Metric, Tables, count, lasted, rows
+from feitian_sim.replog.metrics import create_elections_metric
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _ENDED = "dayu.rollout_ended"
@@ -150,6 +153,8 @@ def _spread_ratio(tables: Tables) -> float | None:
     return AtLeast(max(found)) if is_open else max(found, default=None)
 
 
+LEADERSHIP = Leadership(system="dayu", title="Dayu", noun="master", group="dayu")
+
 METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.rollout_s",
@@ -280,4 +285,11 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     *package_metrics("dayu", "the command to install a package on a machine", "the one machine that has all packages"),
+    LEADERSHIP.create_metric(),
+    create_elections_metric(system="dayu", title="Dayu", group=LEADERSHIP.group),
 )
+
+
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods without a master."""
+    return LEADERSHIP.list_periods(tables)

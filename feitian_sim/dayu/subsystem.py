@@ -25,6 +25,7 @@ DAYU = Subsystem(
     description="The deployment system: it installs and upgrades all others.",
     title="Dayu (deployment)",
     summary=(
+        SummaryRow("dayu.leaderless_s.max", "Longest time without a master"),
         SummaryRow("dayu.rollout_s.max", "Longest rollout time"),
         SummaryRow("dayu.completed_count", "Rollouts completed", if_positive=("dayu.rollout_s.count",)),
         if_positive("dayu.rolled_back_count", "Rollouts rolled back"),
@@ -41,6 +42,7 @@ DAYU = Subsystem(
     quorums=(MASTER_ROLE,),
     choices=(quorum_choice("dayu"),),
     metrics="feitian_sim.dayu.metrics:METRICS",
+    periods="feitian_sim.dayu.metrics:list_periods",
     health=lambda cell: inspect_log(MASTER_ROLE, cell.group),
     decisions="feitian_sim.dayu.decisions:describe_decisions",
     diagnose="feitian_sim.dayu.stalls:diagnose",

@@ -25,6 +25,7 @@ from feitian_sim.kernel.measures.metric import (
     total,
 )
 from feitian_sim.kernel.measures.request_latency import find_load_periods, per_s_of, sum_within
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"
@@ -160,6 +161,14 @@ _RESOURCES = tuple(
     for name, (column, description) in _LEVELS.items()
 )
 
+LEADERSHIP = Leadership(
+    system="fuxi",
+    title="Fuxi",
+    noun="master",
+    services=(MASTER_ROLE,),
+    term_facts=("fuxi.master_stopped", "fuxi.master_ready"),
+)
+
 METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.failover_s",
@@ -280,4 +289,5 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
         statistics=True,
     ),
+    LEADERSHIP.create_metric(),
 )

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.fuxi.facts import MachineLost, MasterReady, MasterStopped
+from feitian_sim.fuxi.facts import MachineLost
 from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
-from feitian_sim.fuxi.ports import MASTER_ROLE
+from feitian_sim.fuxi.metrics import LEADERSHIP
+from feitian_sim.fuxi.service.metrics import list_partition_periods
 from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import Interval
-from feitian_sim.kernel.measures.metric import Tables, list_failovers
+from feitian_sim.kernel.measures.metric import Tables
 
 
 def list_periods(tables: Tables) -> Iterator[Period]:
     """Yield the periods of each state in order of time."""
-    failovers = list_failovers(MasterStopped.kind, MasterReady.kind, tables, service=MASTER_ROLE)
-    yield from join_periods("fuxi", "no master", Effect.LEADERLESS, failovers)
+    yield from LEADERSHIP.list_periods(tables)
+    # A system that runs as a service of Fuxi, such as OTS, reports its own partitions.
+    yield from list_partition_periods(tables, "fuxi", tables.column("fuxi.service_places", "app").tolist())
     lost_s = tables.column(MachineLost.kind, "time_s")
     yield from join_periods("fuxi", "machine declared lost", Effect.DETECTION, zip(lost_s, lost_s, strict=True))
     yield from join_periods("fuxi", "task reruns", Effect.RECOVERY, _list_reruns(tables))

@@ -64,7 +64,7 @@ FUXI = Subsystem(
             "Backup instances started",
             note="A backup instance is a second attempt that runs beside a slow instance of a task.",
         ),
-        SummaryRow("fuxi.failover_s.max", "Longest master failover time"),
+        SummaryRow("fuxi.leaderless_s.max", "Longest time without a master"),
         SummaryRow(
             "fuxi.partition_pause_s.max",
             "Longest partition outage",

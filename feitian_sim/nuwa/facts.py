@@ -112,8 +112,8 @@ class Deposed(Fact):
 class ServiceLeaderless(Fact):
     """A service has a working leader again, after having none since ``start_ns``.
 
-    The gap started when the leader died or was deposed, paused or cut off from Nuwa. ``elected``: whether an election
-    ended the gap; otherwise the same leader continues.
+    The gap started when the leader died, was deposed or paused, lost its proxy, or was cut off from Nuwa. ``elected``:
+    whether a newly elected leader ended the gap, after recovering its state; otherwise the same leader continues.
     """
 
     service: str

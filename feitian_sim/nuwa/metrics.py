@@ -176,19 +176,6 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "nuwa.service_leaderless_s",
-        "s",
-        "Each time that a service which elects its leader through Nuwa (the authority, Pangu's master, FuxiMaster) had "
-        "no working one: from when the leader died, stepped down, was paused or was cut off from Nuwa until the next "
-        "election, or until the same leader continues (nuwa.service_leaderless). The time until the first election is "
-        "left out. A service without a leader at the end of the run counts with the time until then.",
-        lasted("nuwa.service_leaderless"),
-        label="service without a leader",
-        category="failure",
-        better="lower",
-        statistics=True,
-    ),
-    Metric(
         "nuwa.session_expiry_s",
         "s",
         "Time since the last heartbeat of a session's client, at any leader, when the session was declared expired "

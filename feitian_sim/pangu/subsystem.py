@@ -61,6 +61,7 @@ PANGU = Subsystem(
     warnings="feitian_sim.pangu.lint.rules:WARNINGS",
     title="Pangu (storage)",
     summary=(
+        SummaryRow("pangu.leaderless_s.max", "Longest time without a master"),
         loss("pangu.chunks_lost", "Chunks lost"),
         if_positive("pangu.time_at_risk_s", "Time degraded", note="A degraded chunk lacks a replica or a shard."),
         if_positive("pangu.read_bytes_per_s", "Read throughput"),

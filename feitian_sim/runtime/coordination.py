@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
-from feitian_sim.kernel.measures.incident import Effect, join_periods
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS
-from feitian_sim.replog import metrics as log_metrics
+from feitian_sim.replog.metrics import create_elections_metric
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.health import diagnose_loss, inspect_log
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, log_window, one_per_rack, quorum_choice
@@ -64,14 +64,14 @@ def _list_session_timeouts_s(run: MeasuredRun) -> list[float]:
 
 
 def _expires_after_an_election(run: MeasuredRun) -> bool:
-    has_both = run.value("nuwa.sessions_expired_count") > 0 and run.value("replog.elections_count") > 0
+    has_both = run.value("nuwa.sessions_expired_count") > 0 and run.value("nuwa.elections_count") > 0
     return has_both and bool(_list_session_timeouts_s(run))
 
 
 def _loses_sessions_in_an_election(run: MeasuredRun) -> bool:
     # A session that its client gives up is then closed, and may never expire.
     has_given_up = "out of touch" in run.tables.columns("nuwa.session_lost").get("reason", ())
-    return _expires_after_an_election(run) or (has_given_up and run.value("replog.elections_count") > 0)
+    return _expires_after_an_election(run) or (has_given_up and run.value("nuwa.elections_count") > 0)
 
 
 def _outlasts_a_session(run: MeasuredRun) -> bool:
@@ -114,19 +114,16 @@ def _diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     yield from diagnose_limitations(run, LIMITATIONS)
 
 
+_LEADERSHIP = Leadership(system="nuwa", title="Nuwa", group="nuwa")
+
 NUWA = Subsystem(
     name="nuwa",
     config=NuwaConfig,
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
     title="Nuwa (coordination)",
     summary=(
-        SummaryRow(
-            "replog.elections_count",
-            "Paxos leader changes",
-            if_positive=("replog.elections_count",),
-            covers_all_paxos_groups=True,
-        ),
-        SummaryRow("replog.leaderless_s.max", "Longest time without a Paxos leader", covers_all_paxos_groups=True),
+        if_positive("nuwa.elections_count", "Paxos leader changes"),
+        SummaryRow("nuwa.leaderless_s.max", "Longest time without a leader"),
         loss("nuwa.acknowledged_lost_count", "Acknowledged writes lost"),
         if_positive("nuwa.client_sessions_lost_count", "Sessions lost by the workloads' clients"),
         if_positive("nuwa.locks_lost_count", "Locks lost"),
@@ -153,11 +150,13 @@ NUWA = Subsystem(
             explicit_only="its masters hold no elections",
         ),
     ),
-    metrics=(*log_metrics.METRICS, *metrics.METRICS),
-    load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
-    periods=lambda tables: join_periods(
-        "nuwa", "no leader", Effect.LEADERLESS, log_metrics.list_leaderless(tables, "nuwa")
+    metrics=(
+        create_elections_metric(system="nuwa", title="Nuwa", group=_LEADERSHIP.group),
+        _LEADERSHIP.create_metric(),
+        *metrics.METRICS,
     ),
+    load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
+    periods=_LEADERSHIP.list_periods,
     diagnose=_diagnose,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,

@@ -57,7 +57,9 @@ class Candidacy:
         self.client.on_session_end.append(self._session_expired)
 
     def _elected(self, _: int) -> None:
-        self._election.vacancy.taken(self)
+        # A paused predecessor has not yet learned that it is deposed.
+        vacancy = self._election.vacancy
+        vacancy.left(vacancy.holder)
         self._on_elected()
 
     def _deposed(self) -> None:
@@ -85,13 +87,14 @@ class Candidacy:
         return self._endpoint.address if self._owner.alive else ""
 
     def can_lead(self, network: Network) -> bool:
-        """Whether the process is neither paused nor cut off from Nuwa; ground truth, for measurement only."""
+        """Whether the process is not paused, has a proxy and reaches Nuwa; ground truth, for measurement only."""
         if self._owner.paused or not self._endpoint.proxy.is_relaying:
             return False
         return not self._cell.group.is_cut_off(self._endpoint.machine, network)
 
     def announce(self) -> None:
-        """Register the leader's address in Nuwa, so that clients can find it."""
+        """Register the leader's address in Nuwa, so that clients can find it. This ends the leaderless time."""
+        self._election.vacancy.taken(self)
         self._registration.register()
 
     def preload_registration(self) -> None:

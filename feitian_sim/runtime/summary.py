@@ -19,8 +19,6 @@ class SummaryRow:
     label: str
     #: The names of values of which one must be above zero. If there are none, the row has no condition.
     if_positive: tuple[str, ...] = ()
-    #: Whether the value covers the Paxos groups of all systems, not only that of the system that declares the row.
-    covers_all_paxos_groups: bool = False
     #: A sentence for the legend, if a newcomer may misread the label.
     note: str = ""
 

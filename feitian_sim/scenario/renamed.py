@@ -161,7 +161,6 @@ METRICS: Mapping[str, str] = MappingProxyType(
         "fuxi.owners_at_once_count": "fuxi.concurrent_owners_max_count",
         "hardware.cross_rack_bytes": "hardware.uplink_bytes",
         "nuwa.failed_count": "nuwa.operations_failed_count",
-        "nuwa.office_vacant_s": "nuwa.service_leaderless_s",
         "odps.failed_statements": "odps.statements_failed_count",
         "oss.errors_count": "oss.operations_failed_count",
         "ots.errors_count": "ots.rows_failed_count",
@@ -180,11 +179,14 @@ METRICS: Mapping[str, str] = MappingProxyType(
         "pangu.write_span_bytes_per_s": "pangu.write_bytes_per_s",
         "plan.usable_bytes": "design.usable_bytes",
         "rds.alone_ratio": "rds.unreplicated_commits_ratio",
+        "replog.elections_count": "nuwa.elections_count",
+        "replog.leaderless_s": "nuwa.leaderless_s",
         "shennong.lag_s": "shennong.delivery_delay_s",
         "shennong.named_ratio": "shennong.root_cause_top1_ratio",
     }
 )
 _READ_UTILISATION = "read the table of utilisation in the report of a run, or the facts pangu.copy_usage"
+_USE_OWN_LEADERLESS = "use the metric of the system, such as pangu.leaderless_s or fuxi.leaderless_s"
 #: Metric that no longer exists -> what to do instead.
 REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
     {
@@ -192,6 +194,8 @@ REMOVED_METRICS: Mapping[str, str] = MappingProxyType(
         "durability.mttdl_s": "use design.yearly_loss_ratio, which is a year over it",
         "durability.unavailable_s": "use design.tolerated_available_machines_count and its like for other levels",
         "durability.usable_ratio": "use design.usable_bytes, which is at the fill limit and leaves room to rebuild",
+        "nuwa.office_vacant_s": _USE_OWN_LEADERLESS,
+        "nuwa.service_leaderless_s": _USE_OWN_LEADERLESS,
         "pangu.kwh_per_tb_year": "divide hardware.energy_kwh, scaled to a year, by design.capacity_bytes",
         "pangu.max_fill_ratio": "use design.usable_bytes, or pangu.layout_max_disk_ratio for the fullest disk",
         "pangu.moved_usd": "price pangu.repaired_bytes and pangu.moved_bytes; design.usd_per_tb_year leaves out traffic",

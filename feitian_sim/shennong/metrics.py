@@ -11,12 +11,14 @@ faults that had no effect (``faults.absorbed``) and thus cannot be detected.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import numpy as np
 
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Metric, Tables, largest, ratio
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.shennong.places import place_of
 from feitian_sim.shennong.truth import (
     GRACE_S,
@@ -185,6 +187,10 @@ def _lag_s(tables: Tables) -> float | None:
 
 _FAULT_KINDS = Kinds("fault", _by_fault_kind)
 
+LEADERSHIP = Leadership(
+    system="shennong", title="Shennong", services=("shennong", "shennong.monitor", "shennong.analysis")
+)
+
 METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.recall_ratio",
@@ -302,4 +308,12 @@ METRICS: tuple[Metric, ...] = (
         category="duration",
         better="lower",
     ),
+    LEADERSHIP.create_metric(),
 )
+
+
+def list_periods(tables: Tables) -> Iterator[Period]:
+    """Yield the periods without a leader, and those in which some alarm fired."""
+    yield from LEADERSHIP.list_periods(tables)
+    firing = [(alarm.fired_s, alarm.resolved_s) for alarm in alarms_of(tables)]
+    yield from join_periods("shennong", "alarms firing", Effect.DETECTION, firing)

@@ -14,6 +14,7 @@ SHENNONG = Subsystem(
     warnings="feitian_sim.shennong.lint:WARNINGS",
     title="Shennong (monitoring)",
     summary=(
+        SummaryRow("shennong.leaderless_s.max", "Longest time without a leader"),
         SummaryRow("shennong.alarms_count", "Alarms fired"),
         SummaryRow(
             "shennong.recall_ratio", "Faults detected", note="Faults detected: each target of a fault counts separately."
@@ -33,7 +34,7 @@ SHENNONG = Subsystem(
     elected=(MASTER_ROLE, MONITOR_ROLE, ANALYSIS_ROLE),
     components=(ComponentKind("alarm_evaluator", "feitian_sim.shennong.alarms:AlarmEvaluator"),),
     metrics="feitian_sim.shennong.metrics:METRICS",
-    periods="feitian_sim.shennong.truth:list_periods",
+    periods="feitian_sim.shennong.metrics:list_periods",
     loads=(
         LoadKind(
             "feitian_sim.shennong.loads.config:DashboardHistoryLoad",

@@ -28,7 +28,6 @@ from dataclasses import dataclass, replace
 from enum import Enum
 from typing import Any, NamedTuple
 
-from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.shennong.metric_catalogue import METRICS
 from feitian_sim.shennong.places import are_two_disks, place_of, places_around
@@ -233,12 +232,6 @@ def judge_by_alarms(tables: Tables) -> list[JudgedFault]:
     faults = faults_of(tables)
     detections = ((number, alarms[position].fired_s) for position, number in noticing(alarms, faults))
     return list(judge_faults(tables, faults, detections))
-
-
-def list_periods(tables: Tables) -> list[Period]:
-    """Return the periods in which some alarm fired."""
-    firing = [(alarm.fired_s, alarm.resolved_s) for alarm in alarms_of(tables)]
-    return join_periods("shennong", "alarms firing", Effect.DETECTION, firing)
 
 
 def first_suspects_of(tables: Tables) -> list[AlarmSeen]:

@@ -7,11 +7,11 @@ cluster: {racks: 5, machines_per_rack: 4, machine: {disks: 1, disk: ssd-1tb}}
 nuwa: {servers: 5}
 faults:
   - {kind: machine-crash, every: 3s, jitter: 500ms, until: 301s, duration: 1s, target: {leader: nuwa.server}}
-show: [replog.leaderless_s.mean]
+show: [nuwa.leaderless_s.mean]
 sweep:
   nuwa.log.election_timeout: [50ms, 150ms, 300ms]
 expect:
-  - replog.leaderless_s.count == 100
+  - nuwa.leaderless_s.count == 100
   # The mean is 0.975 timeouts, 49 ms for the shortest and 293 ms for the longest, with a standard error of 1 %.
-  - replog.leaderless_s.mean > 47ms
-  - replog.leaderless_s.mean < 303ms
+  - nuwa.leaderless_s.mean > 47ms
+  - nuwa.leaderless_s.mean < 303ms

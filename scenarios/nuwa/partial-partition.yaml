@@ -26,11 +26,11 @@ faults:
 sweep:
   nuwa.log.pre_vote: [true, false]
 
-show: [replog.elections_count, nuwa.write_pause_s, nuwa.write_latency_s.p99, nuwa.operations_failed_count]
+show: [nuwa.elections_count, nuwa.write_pause_s, nuwa.write_latency_s.p99, nuwa.operations_failed_count]
 
 expect:
   - nuwa.acknowledged_lost_count == 0
-  - replog.elections_count == 0
+  - nuwa.elections_count == 0
 
 expected_failures:
-  - {variant: {nuwa.log.pre_vote: false}, metric: replog.elections_count}
+  - {variant: {nuwa.log.pre_vote: false}, metric: nuwa.elections_count}

@@ -14,7 +14,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
-from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
+from feitian_sim.experiments.answer.summary_rows import SummaryValue
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger, divide
@@ -26,7 +26,6 @@ from feitian_sim.report.sections.estimates import format_count
 from feitian_sim.report.sections.timeline import tabulate_timeline
 from feitian_sim.report.sections.workloads import describe_workloads, tabulate_phases
 from feitian_sim.runtime.segment_stats import measure
-from feitian_sim.scenario import load_text
 from feitian_sim.scenario.platform.requests import measure_progress_bytes_per_s
 from tests.support.load_requests import requests_at
 from tests.support.report.omissions import list_omissions
@@ -120,13 +119,6 @@ def test_counts_from_a_sample_are_rounded_and_marked() -> None:
     assert describe_workloads(replace(answer, sampled_loads=("web",))).rows[0].cells[1] == "≈ 862"
 
 
-@pytest.mark.parametrize(("systems", "is_shared"), [("nuwa: {}", False), ("pangu: {}", True)])
-def test_the_rows_on_paxos_say_which_systems_they_cover(systems: str, is_shared: bool) -> None:
-    loaded = load_text(f"name: case\nduration: 1s\ncluster: {{racks: 4, machines_per_rack: 2}}\n{systems}")
-    (value,) = select_summary([(loaded, {"replog.leaderless_s.max": 4.0})])
-    assert ("Nuwa and Pangu" in value.note) if is_shared else not value.note
-
-
 @pytest.mark.slow
 def test_an_attack_says_how_many_requests_were_denied(tmp_path: Path) -> None:
     results = _run(
@@ -213,7 +205,8 @@ load: [{kind: nuwa, name: clients, ratios: {put: 1}, clients: 30}]
 faults: [{kind: machine-crash, at: 8s, target: {leader: nuwa.server}}]
 """,
     ).segments
-    assert segments.in_force.tolist()[:2] == ["no active fault", "r0/m0 crash; affected: Nuwa"]
+    # The machine also runs the leader of the authority.
+    assert segments.in_force.tolist()[:2] == ["no active fault", "r0/m0 crash; affected: Zhongkui, Nuwa"]
     assert segments.p99_s[0] < 0.2
     assert segments.p99_s[1] > 2
 

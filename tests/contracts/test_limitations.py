@@ -113,10 +113,10 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
      {"ots.cache_hits_ratio": 0.7}, "ots.storage.cache=64MiB"),
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
     ("lease-outage", [PUTS % 1, "nuwa.extends_sessions=true"],
-     {"nuwa.sessions_expired_count": 1, "replog.elections_count": 1, "nuwa.write_pause_s": 9}, {"nuwa.write_pause_s": 1}),
+     {"nuwa.sessions_expired_count": 1, "nuwa.elections_count": 1, "nuwa.write_pause_s": 9}, {"nuwa.write_pause_s": 1}),
     ("lease-extension", [PUTS % 1],
-     {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "replog.elections_count": 1},
-     {"replog.elections_count": 0}),
+     {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "nuwa.elections_count": 1},
+     {"nuwa.elections_count": 0}),
     ("autoscaler-lag", [FUXI, "ecs={}", APPLICATION], {"ace.instances_count.max": 24}, {"ace.instances_count.max": 1}),
     ("health-checks", [FUXI, "ecs={}", APPLICATION], {"ace.page_latency_s.max": 10}, {"ace.page_latency_s.max": 1}),
 ]  # fmt: skip

@@ -76,7 +76,7 @@ def test_a_job_between_two_samples_counts_in_full(warmup: str) -> None:
     ("role", "metric", "fact"),
     [
         ("fuxi.master", "fuxi.failover_s", "fuxi.master_ready"),
-        ("nuwa.server", "replog.leaderless_s", "replog.leader_elected"),
+        ("nuwa.server", "nuwa.leaderless_s", "replog.leader_elected"),
     ],
 )
 def test_a_failover_counts_from_the_fault(fault: str, role: str, metric: str, fact: str) -> None:
@@ -91,7 +91,7 @@ def test_a_short_pause_of_the_leader_is_a_vacancy_and_no_failover() -> None:
     metrics = run(
         f"{CELL}faults: [{{kind: process-pause, at: 10s, target: {{leader: fuxi.master}}, duration: 1s}}]"
     ).metrics
-    assert (metrics["nuwa.service_leaderless_s.max"], metrics["fuxi.failover_s.count"]) == (1, 0)
+    assert (metrics["fuxi.leaderless_s.max"], metrics["fuxi.failover_s.count"]) == (1, 0)
 
 
 @pytest.mark.slow
@@ -133,14 +133,14 @@ def test_what_a_new_job_master_takes_over_is_no_negative_rerun() -> None:
 def test_only_elections_after_the_first_of_each_log_count() -> None:
     elected = {"time_s": np.array([0.0, 3.0, 9.0]), "group": np.array(["nuwa", "dayu", "nuwa"])}
     tables = Tables(lambda kind: elected if kind == "replog.leader_elected" else {}, duration_s=10.0)
-    assert measure([library().split("replog.elections_count")[0]], tables) == {"replog.elections_count": 1}
+    assert measure([library().split("nuwa.elections_count")[0]], tables) == {"nuwa.elections_count": 1}
 
 
 @pytest.mark.parametrize(
     ("name", "value", "with_faults_too"),
     [
         ("fuxi.jobs_lost_count", 1.0, False),
-        ("replog.leaderless_s.max", 0.1, False),
+        ("nuwa.leaderless_s.max", 0.1, False),
         ("fuxi.jobs_unaccounted_count", 1.0, True),
         ("fuxi.job_completion_s.mean", -1.0, True),
         ("fuxi.jobs_open_count", -1.0, True),

@@ -177,7 +177,7 @@ faults:
 """)
     first, second = find(result, "nuwa", "no leader")
     assert (first[0], second) == (5, (20, inf))
-    assert add_up_s(result, "nuwa", "no leader") == approximate_total_s(result, "replog.leaderless_s", unfinished=1)
+    assert add_up_s(result, "nuwa", "no leader") == approximate_total_s(result, "nuwa.leaderless_s", unfinished=1)
 
 
 def test_the_failovers_of_masters_add_up():
@@ -185,7 +185,7 @@ def test_the_failovers_of_masters_add_up():
     result = run(STORAGE, "duration=40s", "fuxi={}", f"faults=[{', '.join(kills)}]")
     for system in ("pangu", "fuxi"):
         assert [start_s for start_s, _ in find(result, system, "no master")] == [10]
-        assert add_up_s(result, system, "no master") == approximate_total_s(result, f"{system}.failover_s")
+        assert add_up_s(result, system, "no master") == approximate_total_s(result, f"{system}.leaderless_s")
 
 
 @MODELS

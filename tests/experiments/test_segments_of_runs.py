@@ -210,14 +210,13 @@ def _check_periods(run: CheckedRun) -> None:
         return metrics.get(f"{name}.mean", 0.0) * (metrics.get(f"{name}.count", 0.0) + metrics.get(f"{name}.open", 0.0))
 
     assert add_up("pangu: chunks degraded") == pytest.approx(metrics.get("pangu.time_at_risk_s", 0.0))
-    assert add_up("pangu: no master") == pytest.approx(multiply_out("pangu.failover_s"))
-    assert add_up("fuxi: no master") == pytest.approx(multiply_out("fuxi.failover_s"))
-    assert add_up("rds: no primary") == pytest.approx(multiply_out("rds.failover_s"))
-    # These metrics count several logs, VMs or partitions, whose outages may overlap.
+    assert add_up("nuwa: no leader") == pytest.approx(multiply_out("nuwa.leaderless_s"))
+    assert add_up("pangu: no master") == pytest.approx(multiply_out("pangu.leaderless_s"))
+    assert add_up("fuxi: no master") == pytest.approx(multiply_out("fuxi.leaderless_s"))
+    assert multiply_out("rds.failover_s") - 1e-6 <= add_up("rds: no primary") <= multiply_out("rds.outage_s") + 1e-6
+    # These metrics count several VMs or partitions, whose outages may overlap.
     for name, metric in (("ecs: VM down", "ecs.outage_s"), ("ots: partitions unavailable", "fuxi.partition_pause_s")):
         assert metrics.get(f"{metric}.max", 0.0) - 1e-6 <= add_up(name) <= multiply_out(metric) + 1e-6, name
-    if "pangu.time_at_risk_s" not in metrics:
-        assert add_up("nuwa: no leader") == pytest.approx(multiply_out("replog.leaderless_s"))
 
 
 def _check_repair_latency(run: CheckedRun) -> None:

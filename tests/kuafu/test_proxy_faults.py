@@ -71,7 +71,7 @@ def test_a_master_whose_proxy_restarts_at_once_stays_master() -> None:
     result = run_with("kind: process-kill, restart_after: 100ms, target: {role: kuafu.proxy, leader: pangu.master}")
     assert not list_times_s(result, "pangu.master_ready")
     assert not list_times_s(result, "pangu.server_dead")
-    assert result.metrics["replog.leaderless_s.max"] == pytest.approx(0.1)
+    assert result.metrics["pangu.leaderless_s.max"] == pytest.approx(0.1)
 
 
 def test_no_read_ends_while_all_proxies_are_paused() -> None:

@@ -30,7 +30,7 @@ def test_only_a_closed_connection_skips_the_timeout(detects_exit: bool, fault: s
     metrics = build(load(CASE, [f"nuwa.log.detects_exit={detects_exit}", faults])).run().metrics
     # The timeout of 2.5 s starts at the last heartbeat, up to 0.25 s earlier. The spread is 1.25 s, and the syncs follow.
     low_s, high_s = (2.25, 3.8) if waits else (0, 1.3)
-    assert low_s < metrics["replog.leaderless_s.max"] < high_s
+    assert low_s < metrics["nuwa.leaderless_s.max"] < high_s
 
 
 @pytest.mark.slow
@@ -39,12 +39,12 @@ def test_the_last_messages_of_a_busy_leader_do_not_delay_the_election(at_us: int
     writes = "load=[{kind: nuwa, ratios: {put: 1}, clients: 12, files: 1, start: 18ms, stop: 21ms}]"
     metrics = measure("zookeeper", "duration=1s", "nuwa.log.nvram=true", writes, f"faults=[{{{KILL}, at: {at_us}us}}]")
     # The delay and the spread of the preset.
-    assert 0.4 < metrics["replog.leaderless_s.max"] < 0.51
+    assert 0.4 < metrics["nuwa.leaderless_s.max"] < 0.51
 
 
 def test_the_exit_of_a_follower_causes_no_election():
     metrics = measure("zookeeper", "faults=[{kind: process-kill, at: 1s, target: {follower: nuwa.server}}]")
-    assert metrics["replog.elections_count"] == 0
+    assert metrics["nuwa.elections_count"] == 0
 
 
 @pytest.mark.slow
@@ -52,7 +52,7 @@ def test_zookeeper_serves_writes_through_a_rolling_restart():
     restart = "faults=[{kind: operator-rolling-restart, at: 3s, down: 20s, pause: 5s, target: {role: nuwa.server}}]"
     writes = "load=[{kind: nuwa, ratios: {put: 1}, arrival: {kind: poisson, rate: 10/s}, sessions: 6}]"
     metrics = measure("zookeeper", "duration=80s", restart, "faults[0].target.mode=all", writes)
-    assert 0.4 < metrics["replog.leaderless_s.max"] < 0.51
+    assert 0.4 < metrics["nuwa.leaderless_s.max"] < 0.51
     assert metrics["nuwa.write_pause_s"] < 1.5
     assert metrics["nuwa.sessions_expired_count"] == 0
 
@@ -75,13 +75,13 @@ def test_a_rolling_restart_costs_no_further_election_timeout(preset: str, pause:
     target = "target: {role: nuwa.server, mode: all}"
     restart = f"faults=[{{kind: operator-rolling-restart, at: 3s, down: 5s, pause: {pause}, {target}}}]"
     metrics = measure(preset, "duration=35s", "nuwa.log.nvram=true", f"seed={seed}", restart)
-    assert metrics["replog.leaderless_s.max"] < max_leaderless_s + 0.01
+    assert metrics["nuwa.leaderless_s.max"] < max_leaderless_s + 0.01
 
 
 def test_a_restarted_server_votes_only_after_a_lease():
     kill_all = "faults=[{kind: process-kill, at: 3s, restart_after: 1s, target: {role: nuwa.server, mode: all}}]"
     # The restart, the lease of 1.2 s, and the delay and the spread of the preset.
-    assert 2.6 < measure("zookeeper", kill_all)["replog.leaderless_s.max"] < 2.71
+    assert 2.6 < measure("zookeeper", kill_all)["nuwa.leaderless_s.max"] < 2.71
 
 
 def measure_silent_session(silent_at: str, *settings: str) -> dict[str, float]:
@@ -94,7 +94,7 @@ def measure_silent_session(silent_at: str, *settings: str) -> dict[str, float]:
 @pytest.mark.parametrize(("extends", "extension_s"), [(True, 1), (False, 0)])
 def test_a_new_leader_extends_sessions_by_an_election_timeout(extends: bool, extension_s: int):
     metrics = measure_silent_session("2.1s", f"nuwa.extends_sessions={extends}")
-    expected_s = 1 + metrics["replog.leaderless_s.max"] + 6 + extension_s
+    expected_s = 1 + metrics["nuwa.leaderless_s.max"] + 6 + extension_s
     assert metrics["nuwa.session_expiry_s.max"] == pytest.approx(expected_s, abs=0.01)
 
 
@@ -109,4 +109,4 @@ def test_the_timeout_starts_at_the_last_write_if_that_follows_the_last_heartbeat
     writes = "load=[{kind: nuwa, ratios: {put: 1}, clients: 1, think: 50ms, files: 1, start: 0.1s, stop: 1.9s}]"
     pause = "faults=[{kind: process-pause, at: 1.9s, duration: 1h, target: {leader: nuwa.server}}]"
     metrics = measure("zookeeper", "nuwa.log.nvram=true", f"nuwa.log.elide={elide}", writes, pause)
-    assert 10.35 < metrics["replog.leaderless_s.max"] < 10.51
+    assert 10.35 < metrics["nuwa.leaderless_s.max"] < 10.51

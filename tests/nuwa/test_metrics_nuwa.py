@@ -25,8 +25,8 @@ def test_writes_that_end_with_the_majority_pause_until_the_end() -> None:
     assert not outcome.held
     assert outcome.found == pytest.approx(60, abs=1)
     # The log has no leader either, the authority has lost its office, and nobody can declare its session over.
-    assert ran.metrics["replog.leaderless_s.max"] == pytest.approx(60, abs=1)
-    assert ran.metrics["nuwa.service_leaderless_s.open"] == 1
+    assert ran.metrics["nuwa.leaderless_s.max"] == pytest.approx(60, abs=1)
+    assert ran.metrics["zhongkui.leaderless_s.open"] == 1
     assert ran.metrics["nuwa.session_expiry_s.open"] >= 4
     assert ran.metrics["faults.active_at_end_count"] == 2
 

@@ -11,7 +11,6 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.report.build import build_report
-from feitian_sim.report.formats.terminal import format_screen
 from feitian_sim.report.model import Heading, Priority, Report, Table
 from feitian_sim.scenario.reference.labels import explain_label
 
@@ -78,4 +77,3 @@ def test_every_label_of_a_screen_is_explained(command: str, tmp_path: Path) -> N
     assert invoke([*command.split(), str(file), "-j", "1", "-q", "--no-figures", "-o", str(output)]) in (0, 1)
     report = build_report(locate(output))
     assert list_unknown_labels(report) == set()
-    assert "Paxos groups of Nuwa and Pangu" in format_screen(report, width=200)

@@ -21,7 +21,7 @@ runs: 3
 cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 1}}
 nuwa: {servers: 3}
 faults: [{kind: machine-crash, at: 1500ms, target: {leader: nuwa.server}}]
-show: [replog.leaderless_s.p50, nuwa.sessions_expired_count]
+show: [nuwa.leaderless_s.p50, nuwa.sessions_expired_count]
 """
 QUEUE = """
 name: queue
@@ -42,10 +42,10 @@ def test_runs_of_one_value_each_make_one_curve(tmp_path: Path) -> None:
     results = _run(tmp_path, ONE_ELECTION)
     drawing = results.plot("cdf")
     data = drawing.data()
-    assert set(data.panel) == {"replog.leaderless_s"}
+    assert set(data.panel) == {"nuwa.leaderless_s"}
     assert data.y.tolist() == pytest.approx([0, 1 / 3, 2 / 3, 1])
     assert data.x[1:].is_unique
-    assert data.x[1:].mean() == pytest.approx(results.metrics["replog.leaderless_s.mean"])
+    assert data.x[1:].mean() == pytest.approx(results.metrics["nuwa.leaderless_s.mean"])
     pd.testing.assert_frame_equal(data, pd.read_csv(io.StringIO(drawing.csv())))
 
 

@@ -60,7 +60,7 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
 
 @pytest.mark.parametrize("old", REMOVED_METRICS)
 def test_a_removed_metric_is_an_error_with_its_remedy(old: str) -> None:
-    with pytest.raises(ValueError, match=r"was removed: .*(design\.\w+|pangu\.copy_usage)"):
+    with pytest.raises(ValueError, match=r"was removed: .*(design\.\w+|pangu\.copy_usage|\w+\.leaderless_s)"):
         parse_expectation(f"{old} == 0", library())
 
 
@@ -128,7 +128,7 @@ def test_a_removed_key_is_an_error_with_its_remedy(key: str) -> None:
         ("show: [nuwa.failed_count]", "nuwa.operations_failed_count"),
         ("check: {profile: duels}", "leader-conflicts"),
         ("sweep: {kuafu.largest: [32MiB, 64MiB]}", "max_message_size"),
-        ("expect: [nuwa.office_vacant_s.max < 1s]", "nuwa.service_leaderless_s"),
+        ("expect: [replog.leaderless_s.max < 1s]", "nuwa.leaderless_s"),
         ("show: [pangu.chunks_short_count]", "pangu.under_replicated_chunks_count"),
     ],
 )

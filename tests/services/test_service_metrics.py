@@ -176,7 +176,7 @@ def test_requests_that_hang_are_no_success() -> None:
         ACE,
         {
             "ace.page": ("time_s start_s application load error tries", [(10.0, 9.9, "a", "l", "", 1)]),
-            "run.unfinished": ("time_s ends_as load start_s count", [(100.0, "ace.page", "l", 40.0, 1)] * 3),
+            "run.unfinished": ("time_s ends_as what load start_s count", [(100.0, "ace.page", "", "l", 40.0, 1)] * 3),
         },
     )
     errors = found["ace.errors_ratio"]

@@ -54,7 +54,7 @@ KINDS = (
         "pangu.layout_* pangu.used_* pangu.*fill_ratio pangu.growth_moved_ratio pangu.copysets_count "
         "pangu.scatter_width_count pangu.replicas_affected_count",
     ),
-    QuestionKind("Failover of coordination", "nuwa.write_pause_s nuwa.read_pause_s replog.leaderless_s*"),
+    QuestionKind("Failover of coordination", "nuwa.write_pause_s nuwa.read_pause_s nuwa.leaderless_s*"),
     QuestionKind("Failover of a master", "pangu.failover_s* pangu.master_recovery_s* fuxi.failover_s*"),
     QuestionKind("Session expiry", "nuwa.session_expiry_s.*"),
     QuestionKind("Coordination throughput", "nuwa.reads_per_s nuwa.writes_per_s"),

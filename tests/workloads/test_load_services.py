@@ -215,7 +215,7 @@ def test_the_leader_of_a_role_is_affected_whoever_it_is() -> None:
     affected = [row["target"] for row in rows(ran, "faults.started")]
     assert len(affected) == 4
     assert len(set(affected)) > 1
-    assert ran.metrics["replog.elections_count"] >= 4
+    assert ran.metrics["nuwa.elections_count"] >= 4
     assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
 
 

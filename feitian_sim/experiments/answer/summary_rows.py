@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.experiments.answer.text import get_system_name
-from feitian_sim.kernel.measures.phrases import capitalize, join_words
+from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.runtime.subsystem import building_order
 from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.lint.model_support import list_batched
 
 #: The title of the values that the scenario names under ``show``, and that no system has in its summary.
 REQUESTED_TITLE = "Requested metrics"
@@ -48,7 +46,6 @@ def select_summary(
     A variant is a scenario with its measured values by name. A single run is one variant.
     """
     systems = {system.name: system for loaded, _ in variants for system in loaded.scenario.used}
-    paxos_note = _describe_paxos_groups([loaded for loaded, _ in variants])
     selected: dict[str, SummaryValue] = {}
     for row in _HARDWARE_ROWS:
         if row.metric in requested or any(row.applies(values) for _, values in variants):
@@ -57,22 +54,8 @@ def select_summary(
         own = [values for loaded, values in variants if system in loaded.scenario.used]
         for row in system.summary:
             if row.metric in requested or any(row.applies(values) for values in own):
-                note = paxos_note if row.covers_all_paxos_groups else row.note
-                selected[row.metric] = SummaryValue(system.title or system.name, row.metric, row.label, note)
+                selected[row.metric] = SummaryValue(system.title or system.name, row.metric, row.label, row.note)
     for name in requested:
         label = variants[0][0].metrics.label(name)
         selected.setdefault(name, SummaryValue(REQUESTED_TITLE, name, capitalize(label)))
     return tuple(selected.values())
-
-
-def _describe_paxos_groups(variants: Sequence[Loaded]) -> str:
-    """Return the sentence that names the systems with a Paxos group; empty unless there are several."""
-    names: dict[str, str] = {}
-    for loaded in variants:
-        batched = list_batched(loaded.scenario)
-        for system in building_order(loaded.scenario.used):
-            if system.quorums and system.name not in batched:
-                names[system.name] = get_system_name(system.name)
-    if len(names) < 2:
-        return ""
-    return f"The rows on Paxos leaders cover the Paxos groups of {join_words(list(names.values()))}."

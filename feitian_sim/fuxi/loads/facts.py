@@ -104,7 +104,7 @@ class KeyAnswered(Fact):
     count: int
 
 
-@fact("fuxi.service_places", canonical=False, detail=True)
+@fact("fuxi.service_places", canonical=False)
 class ServicePlaces(Fact):
     """A load submits the service ``app``. ``lows``: the first key of each place, hexadecimal and separated by spaces."""
 

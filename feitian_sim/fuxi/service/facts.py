@@ -56,7 +56,7 @@ class PartitionUnloaded(Fact):
 
 @fact("fuxi.workers_isolated", canonical=False)
 class WorkersIsolated(Fact):
-    """A machine's workers became, or ceased to be, isolated: paused or cut off from most Nuwa servers."""
+    """A machine's workers became, or ceased to be, isolated: paused, without a proxy, or cut off from most machines."""
 
     machine: str
     is_isolated: bool

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded
+from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import lengths
 from feitian_sim.kernel.measures.metric import AtLeast, Measured, Metric, Tables, count, rows
 from feitian_sim.kernel.measures.stalled import silent_since_s
@@ -51,11 +52,19 @@ def _loads(tables: Tables, **values: object) -> list[tuple[float, str, int, int,
     return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in found]
 
 
-def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
-    """Return the time at which each (service, partition, token) lost its worker to a pause or network fault.
+class _Isolation(NamedTuple):
+    """A time in which the worker that held a partition was paused, had no proxy, or was cut off."""
 
-    Isolation counts only if it lasted until the worker lost the partition, or until the end of the run.
-    """
+    #: The service, the partition and the token.
+    ownership: tuple[str, int, int]
+    start_s: float
+    end_s: float
+    #: Whether it lasted until the worker lost the partition, or until the end of the run.
+    is_final: bool
+
+
+def _list_isolations(tables: Tables) -> list[_Isolation]:
+    """Return the isolations of workers, once for each partition that they held."""
     spells: dict[str, list[list[float]]] = {}
     for time_s, machine, is_isolated in _tuples(tables, "fuxi.workers_isolated", "time_s", "machine", "is_isolated"):
         if is_isolated:
@@ -63,17 +72,25 @@ def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
         else:
             spells[machine][-1][1] = time_s
     if not spells:
-        return {}
+        return []
     unloaded = _tuples(tables, _UNLOADED, "app", "partition", "token", "time_s", "closed_s")
     closed = {(app, partition, token): time_s - closed_s for app, partition, token, time_s, closed_s in unloaded}
-    return {
-        (app, partition, token): max(start_s, loaded_s)
-        for loaded_s, machine, app, partition, token in _tuples(
-            tables, _LOADED, "time_s", "machine", "app", "partition", "token"
-        )
-        for start_s, end_s in spells.get(machine, ())
-        if start_s < closed.get((app, partition, token), math.inf) <= end_s
-    }
+    loaded = _tuples(tables, _LOADED, "time_s", "machine", "app", "partition", "token")
+    isolations = []
+    for loaded_s, machine, app, partition, token in loaded:
+        ownership = (app, partition, token)
+        closed_s = closed.get(ownership, math.inf)
+        isolations += [
+            _Isolation(ownership, max(start_s, loaded_s), end_s, is_final=closed_s <= end_s)
+            for start_s, end_s in spells.get(machine, ())
+            if start_s < closed_s and loaded_s < end_s
+        ]
+    return isolations
+
+
+def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
+    """Return the time from which each (service, partition, token) was isolated and never served again."""
+    return {isolation.ownership: isolation.start_s for isolation in _list_isolations(tables) if isolation.is_final}
 
 
 def unserved(tables: Tables, app: str) -> list[float]:
@@ -143,7 +160,20 @@ def list_pauses(tables: Tables) -> list[Pause]:
         for app, submitted_s in wanted_services(tables).items()
         for start_s in (unserved(tables, app) if app in started else [submitted_s])
     ]
-    return _list_ended_pauses(tables) + unfinished
+    resumed = [
+        Pause(isolation.ownership[0], isolation.start_s, isolation.end_s)
+        for isolation in _list_isolations(tables)
+        if not isolation.is_final
+    ]
+    return _list_ended_pauses(tables) + resumed + unfinished
+
+
+def list_partition_periods(tables: Tables, system: str, services: Collection[str]) -> list[Period]:
+    """Return the pauses of these services as periods of ``system``."""
+    if not services:
+        return []
+    pauses = [(pause.start_s, pause.end_s) for pause in list_pauses(tables) if pause.service in services]
+    return join_periods(system, "partitions unavailable", Effect.OUTAGE, pauses)
 
 
 def _pauses(tables: Tables) -> Measured:
@@ -267,10 +297,11 @@ SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.partition_pause_s",
         "s",
-        "Time for which no worker served the keys of a partition, each time that a worker loads keys that were served "
-        "before, also after a split (fuxi.partition_loaded, _unloaded). A worker that loses a partition because it is "
-        "paused or cut off has not served it since that fault (fuxi.workers_isolated). Keys that no worker serves at the "
-        "end of the run count with the time until then, also those that no worker ever served.",
+        "Each time for which no worker served the keys of a partition: until a worker loads keys that were served "
+        "before, also after a split (fuxi.partition_loaded, _unloaded), or until their worker continues. A worker that "
+        "is paused, has no proxy or is cut off from most of the cluster serves nothing, whether or not it keeps its "
+        "lease (fuxi.workers_isolated). Keys that no worker serves at the end of the run count with the time until then, "
+        "also those that no worker ever served.",
         _pauses,
         label="partition outage",
         category="duration",

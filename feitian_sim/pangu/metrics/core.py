@@ -33,13 +33,14 @@ from feitian_sim.kernel.measures.request_latency import (
 )
 from feitian_sim.kernel.measures.shortfall import mark_shortened
 from feitian_sim.pangu.facts.core import SERVICES
-from feitian_sim.pangu.metrics.periods import RepairRequests
+from feitian_sim.pangu.metrics.periods import LEADERSHIP, RepairRequests
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
     repair_bytes_per_s,
     restored_s,
     time_at_risk_s,
 )
+from feitian_sim.replog.metrics import create_elections_metric
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import measure_hit_ratio
 
@@ -642,4 +643,6 @@ METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
     *overload_metrics("pangu", "Pangu", "pangu.operation"),
+    LEADERSHIP.create_metric(),
+    create_elections_metric(system="pangu", title="Pangu", group=LEADERSHIP.group),
 )

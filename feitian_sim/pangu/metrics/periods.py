@@ -8,22 +8,31 @@ from math import inf
 import numpy as np
 
 from feitian_sim.kernel.measures.incident import Effect, Period, find_first_cut_s, join_periods
-from feitian_sim.kernel.measures.metric import Column, Floats, Tables, list_failovers
+from feitian_sim.kernel.measures.metric import Column, Floats, Tables
 from feitian_sim.kernel.measures.request_bins import with_bins
-from feitian_sim.pangu.facts.core import MasterReady, MasterStopped, ServerDead
+from feitian_sim.pangu.facts.core import ServerDead
 from feitian_sim.pangu.facts.moves import Misplaced
 from feitian_sim.pangu.metrics import recovery
 from feitian_sim.pangu.metrics.moves import summarize_moves
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.segment_stats import attribute_times_s
 from feitian_sim.runtime.trigger_times import list_trigger_starts_s
+
+LEADERSHIP = Leadership(
+    system="pangu",
+    title="Pangu",
+    noun="master",
+    services=("pangu.master",),
+    group="pangu.masters",
+    term_facts=("pangu.master_stopped", "pangu.master_ready"),
+)
 
 
 def list_periods(tables: Tables) -> Iterator[Period]:
     """Yield the periods of each state in order of time."""
-    failovers = list_failovers(MasterStopped.kind, MasterReady.kind, tables, service="pangu.master")
+    yield from LEADERSHIP.list_periods(tables)
     dead_s = tables.column(ServerDead.kind, "time_s")
     states = (
-        ("no master", Effect.LEADERLESS, np.array(failovers)),
         ("chunks degraded", Effect.AT_RISK, recovery.find_risk_periods_s(tables)),
         ("server declared dead", Effect.DETECTION, np.column_stack([dead_s, dead_s])),
         ("repair delay", Effect.REPAIR_DELAY, recovery.find_delay_periods_s(tables)),

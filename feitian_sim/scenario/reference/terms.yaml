@@ -130,7 +130,7 @@ Scenarios and results:
       How long a system needs to recover from a fault. Each system has its own metric: the time degraded for data, and
       the failover time or the outage for a service.
     synonyms: [MTTR, RTO, mean time to repair, mean time to recovery, recovery time objective]
-    see: [pangu.time_at_risk_s, fuxi.failover_s, rds.failover_s, ecs.outage_s]
+    see: [pangu.time_at_risk_s, fuxi.leaderless_s, rds.outage_s, ecs.outage_s]
   run:
     meaning: One simulation of a scenario. Runs of one seed have different numbers, and independent random draws.
   scenario:
@@ -378,10 +378,10 @@ States in the timeline:
     meaning: Pangu moves data from fuller servers to emptier ones.
     synonyms: [rebalance, balancer]
   no leader:
-    meaning: Nuwa's Paxos group has no leader, so it accepts no writes.
+    meaning: No leader of the system can serve. For Nuwa, this means that it accepts no writes.
     synonyms: [leader election]
   no master:
-    meaning: No master of Pangu or Fuxi serves requests, until a standby takes over.
+    meaning: No master of the system can serve, until the master continues or a standby takes over.
     synonyms: [failover]
   machine declared lost:
     meaning: The FuxiMaster has missed a machine's heartbeats for too long, and gives the machine's work to others.
@@ -393,12 +393,15 @@ States in the timeline:
   VM down:
     meaning: At least one virtual machine is unavailable although its user has not stopped it.
   partitions unavailable:
-    meaning: No worker serves some partitions of a table, so requests for their keys wait.
+    meaning: No worker serves some partitions of a table or service, so requests for their keys wait.
   partition outage:
     meaning: No worker serves some partitions of a Fuxi service. These are parts of its data, not of the network.
     see: [fuxi.partition_pause_s]
   no primary:
     meaning: A database has no member that can commit transactions.
+  waiting for the standby:
+    meaning: A database cannot commit, because its commits need a standby that is dead, paused or cut off.
+    see: [rds.outage_s]
   no standby:
     meaning: A database has a primary, but no standby that could replace the primary.
 

@@ -9,14 +9,17 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
+from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.intervals import lengths, longest_pause
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.health import diagnose_stalls
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.limitations import BUSY, Limitation, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ace.config import AceConfig
+from feitian_sim.services.ace.ports import CONTROL
 from feitian_sim.services.ace.stalls import stalled
 
 _PAGE, _REQUESTED, _SERVING = "ace.page", "ace.instance_requested", "ace.instance_serving"
@@ -121,6 +124,8 @@ def _releases(tables: Tables) -> Measured:
     still = [tables.duration_s - time_s for name, time_s in starts if (name, time_s) not in known]
     return Durations(took, np.array(still, dtype=np.float64))
 
+
+LEADERSHIP = Leadership(system="ace", title="ACE", services=(CONTROL,))
 
 METRICS: tuple[Metric, ...] = (
     Metric(
@@ -231,6 +236,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     *overload_metrics("ace", "ACE", _PAGE),
+    LEADERSHIP.create_metric(),
 )
 
 
@@ -270,3 +276,8 @@ def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield stalled applications and limitations."""
     yield from diagnose_stalls(run, stalled(run.tables))
     yield from diagnose_limitations(run, LIMITATIONS)
+
+
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods without a leader."""
+    return LEADERSHIP.list_periods(tables)

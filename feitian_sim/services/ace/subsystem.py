@@ -59,6 +59,7 @@ ACE = Subsystem(
         ComponentKind("page_handler", "feitian_sim.services.ace.page_steps:PageHandler"),
     ),
     metrics="feitian_sim.services.ace.metrics:METRICS",
+    periods="feitian_sim.services.ace.metrics:list_periods",
     diagnose="feitian_sim.services.ace.metrics:diagnose",
     load_metrics="ace.page_latency_s ace.goodput_per_s ace.errors_ratio",
     loads=(
@@ -77,6 +78,7 @@ ACE = Subsystem(
     decisions="feitian_sim.services.ace.decisions:describe_decisions",
     title="ACE (web hosting)",
     summary=(
+        SummaryRow("ace.leaderless_s.max", "Longest time without a leader"),
         SummaryRow("ace.instances_count.max", "Peak instances"),
         time_without_success("ace.longest_pause_s"),
         if_positive("ace.rolled_back_count", "Releases rolled back"),

@@ -203,9 +203,9 @@ class DiskStalled(Fact):
 
 @fact("ecs.host_reachability", canonical=False)
 class HostReachability(Fact):
-    """A running host became unreachable (paused, or cut off from most of the cluster) or reachable again.
+    """A running host became unreachable or reachable again.
 
-    The master may not know yet.
+    An unreachable host is paused, has no proxy, or is cut off from most of the cluster. The master may not know yet.
     """
 
     host: str
@@ -405,7 +405,8 @@ class InstanceStopped(Fact):
 
 @fact("ecs.guest_paused", canonical=False)
 class GuestPaused(Fact):
-    """A process in a VM was paused, or its pause has ended."""
+    """A process in a VM was paused, or its pause has ended. Two boots of a VM can run at the same time."""
 
     process: str
+    boot: int
     is_paused: bool

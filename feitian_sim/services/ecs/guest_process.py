@@ -107,7 +107,7 @@ class GuestProcess(Daemon):
     def _set_paused(self, *, is_paused: bool) -> None:
         if is_paused != self._is_paused:
             self._is_paused = is_paused
-            self.vm.sim.emit(GuestPaused(self.role, is_paused))
+            self.vm.sim.emit(GuestPaused(self.role, self.vm.boot, is_paused))
 
     def hosts(self, owner: Owner) -> bool:
         """Whether ``owner`` is its latest incarnation."""

@@ -17,6 +17,7 @@ from feitian_sim.kernel.measures.metric import Floats, Measured, Metric, Tables,
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.health import diagnose_loss
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
@@ -59,7 +60,7 @@ def _facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
 
 
 def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
-    """Return, per host, the intervals in which it was running but paused or cut off from most of the cluster."""
+    """Return, per host, the intervals in which it was running but paused, without a proxy, or cut off."""
     found: dict[str, list[Interval]] = {}
     for change in _facts(tables, _REACHABILITY):
         intervals = found.setdefault(change["host"], [])
@@ -153,12 +154,15 @@ def _paused(tables: Tables) -> Measured:
     return downtime_s[downtime_s > 0] if np.any(downtime_s > 0) else None
 
 
+LEADERSHIP = Leadership(system="ecs", title="ECS", noun="master", services=("ecs",))
+
 METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.outage_s",
         "s",
         "How long an instance that its user had not stopped was unavailable: from its end (ecs.instance_down), or from "
-        "the fault that paused its host or cut it off (ecs.host_reachability), until its program ran on a reachable host "
+        "the fault that paused its host, stopped the host's proxy or cut the host off (ecs.host_reachability), "
+        "until its program ran on a reachable host "
         "(ecs.instance_running) or it was stopped or deleted. One that did not recover counts until the end of the run. "
         "Instances of databases and web applications count too. See also ecs.disk_stall_s and ecs.migration_downtime_s.",
         _outages,
@@ -383,12 +387,14 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     *overload_metrics("ecs", "ECS", "ecs.operation"),
+    LEADERSHIP.create_metric(),
 )
 
 
 def list_periods(tables: Tables) -> list[Period]:
-    """Return the periods in which some instance had an outage."""
-    return join_periods("ecs", "VM down", Effect.OUTAGE, zip(*outages(tables), strict=True))
+    """Return the periods without a master, and those in which some instance had an outage."""
+    down = join_periods("ecs", "VM down", Effect.OUTAGE, zip(*outages(tables), strict=True))
+    return [*LEADERSHIP.list_periods(tables), *down]
 
 
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:

@@ -12,6 +12,7 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import Kuafu
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.health import Condition
+from feitian_sim.runtime.reachability import HALF, Reachability
 from feitian_sim.runtime.status_facts import WorkersStatus
 from feitian_sim.services.ecs.config import HostsConfig
 from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostStatus, WorkUnfinished
@@ -19,9 +20,6 @@ from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
-
-#: Number of machines, spread evenly over the cluster, that represent it when reachability is checked.
-_WITNESSES = 7
 
 
 class ActiveMaster(ActiveLeader[Term]):
@@ -133,11 +131,8 @@ class HostObserver:
 
     def __init__(self, datacenter: DataCenter, kuafu: Kuafu, hosts: Mapping[str, EcsHost]) -> None:
         self._sim = datacenter.sim
-        self._kuafu = kuafu
-        self._network = datacenter.network
         self._hosts = hosts
-        machines, count = datacenter.machines, min(_WITNESSES, len(datacenter.machines))
-        self._witnesses = [machines[number * len(machines) // count] for number in range(count)]
+        self._reachability = Reachability(datacenter, kuafu)
         self._unreachable: set[str] = set()
         datacenter.on_change(self.check_reachability)
         self._sim.probes.append(self._emit_cpu_time)
@@ -147,27 +142,17 @@ class HostObserver:
         """Emit any change in the reachability of the host on ``machine``, or of all hosts if it is None."""
         if not self._sim.facts.wants(HostReachability):
             return
-        for name in self._hosts if machine is None or machine in self._witnesses else (machine.name,):
+        for name in self._hosts if machine is None or self._reachability.affects_others(machine) else (machine.name,):
             is_unreachable = name in self._hosts and self._is_unreachable(self._hosts[name])
             if is_unreachable != (name in self._unreachable):
                 self._unreachable ^= {name}
                 self._sim.emit(HostReachability(name, is_unreachable))
 
     def _is_unreachable(self, host: EcsHost) -> bool:
-        """Return whether a live host is paused, lacks a working proxy, or reaches under half of a sample of machines."""
+        """Return whether a live host is paused, has no proxy, or reaches less than half of the cluster."""
         if not host.daemon.alive or host.daemon.paused:
             return host.daemon.alive
-        if not self._kuafu.is_relaying(host.machine):
-            return True
-        network, machine = self._network, host.machine
-        reached = [
-            network.connected(machine, witness)
-            and network.connected(witness, machine)
-            and not network.clogged(machine, witness)
-            for witness in self._witnesses
-            if witness.up
-        ]
-        return 2 * sum(reached) < len(reached)
+        return self._reachability.measure_ratio(host.machine) < HALF
 
     def _emit_cpu_time(self) -> None:
         wanted, stolen = map(sum, zip((0, 0), *[host.cpu_time for host in self._hosts.values()], strict=True))

@@ -74,6 +74,7 @@ ECS = Subsystem(
     periods="feitian_sim.services.ecs.metrics:list_periods",
     title="ECS (virtual machines)",
     summary=(
+        SummaryRow("ecs.leaderless_s.max", "Longest time without a master"),
         if_positive("ecs.outages_count", "VM outages"),
         SummaryRow("ecs.outage_s.max", "Longest VM outage"),
         if_positive("ecs.rejected_count", "VMs rejected"),

@@ -6,8 +6,10 @@ from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Measured, Metric, Tables
 from feitian_sim.kernel.measures.request_latency import per_active_s
+from feitian_sim.runtime.leaderless import Leadership
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE
@@ -69,6 +71,8 @@ def _stored(tables: Tables) -> Measured:
     # The last sample of each project: two samples can have the same time.
     return float(sum(tables.lookup(_PROJECTS, "project", "size_bytes").values()))
 
+
+LEADERSHIP = Leadership(system="odps", title="ODPS", noun="master", services=("odps",))
 
 METRICS: tuple[Metric, ...] = (
     Metric(
@@ -165,4 +169,10 @@ METRICS: tuple[Metric, ...] = (
         category="level",
     ),
     *overload_metrics("odps", "ODPS", _STATEMENT, load_requests),
+    LEADERSHIP.create_metric(),
 )
+
+
+def list_periods(tables: Tables) -> list[Period]:
+    """Return the periods without a master."""
+    return LEADERSHIP.list_periods(tables)

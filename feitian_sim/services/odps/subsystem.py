@@ -28,6 +28,7 @@ ODPS = Subsystem(
     resources=(ResourceType("odps_master", "ODPS threads", "odps.admission.threads", meter="slots"),),
     load_limits="feitian_sim.services.odps.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.odps.metrics:METRICS",
+    periods="feitian_sim.services.odps.metrics:list_periods",
     load_metrics="odps.statement_s",
     loads=(
         LoadKind(
@@ -45,7 +46,10 @@ ODPS = Subsystem(
     requests="feitian_sim.services.odps.metrics:load_requests",
     decisions="feitian_sim.services.odps.decisions:describe_decisions",
     title="ODPS (SQL analytics)",
-    summary=(SummaryRow("odps.statement_s.mean", "Mean query time"),),
+    summary=(
+        SummaryRow("odps.leaderless_s.max", "Longest time without a master"),
+        SummaryRow("odps.statement_s.mean", "Mean query time"),
+    ),
     build="feitian_sim.services.odps.wiring:OdpsCell",
     invariants="feitian_sim.services.odps.invariants:invariants",
 )

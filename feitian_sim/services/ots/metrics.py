@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.fuxi.service.metrics import list_pauses
-from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
+from feitian_sim.fuxi.service.metrics import list_partition_periods
+from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, rows, total
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
@@ -50,7 +50,4 @@ METRICS: tuple[Metric, ...] = (
 def list_periods(tables: Tables) -> list[Period]:
     """Return the periods in which no worker served some keys, as ``fuxi.partition_pause_s`` measures them."""
     services = list(rows(tables.columns("fuxi.app_submitted"), user=USER).get("app", ()))
-    if not services:
-        return []
-    pauses = [(pause.start_s, pause.end_s) for pause in list_pauses(tables) if pause.service in services]
-    return join_periods("ots", "partitions unavailable", Effect.OUTAGE, pauses)
+    return list_partition_periods(tables, "ots", services)

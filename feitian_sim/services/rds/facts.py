@@ -129,11 +129,36 @@ class DataLossAllowed(Fact):
 
 @fact("rds.primary_located", canonical=False)
 class PrimaryLocated(Fact):
-    """The primary of ``epoch`` serves on this host; emitted with :class:`PrimaryReady`."""
+    """The primary of ``epoch`` serves in this boot of its VM, on this host; emitted with :class:`PrimaryReady`.
+
+    ``needs_standby``: whether it commits nothing until a standby follows it.
+    """
 
     database: str
     epoch: int
+    member: str
+    boot: int
     host: str
+    needs_standby: bool
+
+
+@fact("rds.standby_located", canonical=False)
+class StandbyLocated(Fact):
+    """From now on, the commits of ``epoch`` depend on this boot of the standby, which has caught up, on this host."""
+
+    database: str
+    epoch: int
+    member: str
+    boot: int
+    host: str
+
+
+@fact("rds.member_stopped", canonical=False)
+class MemberStopped(Fact):
+    """The process of a database server has died, or has stopped for an upgrade of its host."""
+
+    member: str
+    boot: int
 
 
 @fact("rds.primary_stopped")

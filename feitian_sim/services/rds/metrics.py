@@ -10,26 +10,23 @@ import numpy as np
 
 from feitian_sim.kernel.measures.columns import among, select
 from feitian_sim.kernel.measures.diagnostic import Diagnostic
-from feitian_sim.kernel.measures.incident import Effect, Period, join_periods
 from feitian_sim.kernel.measures.intervals import Interval, lengths, longest_pause
 from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.kernel.measures.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.decisions import iterate_facts
 from feitian_sim.runtime.health import diagnose_loss, diagnose_stalls
 from feitian_sim.runtime.limitations import diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits
-from feitian_sim.services.ecs.metrics import unreachable_hosts
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
 from feitian_sim.services.rds.facts import REPLICA_READ
-from feitian_sim.services.rds.ports import name_process
+from feitian_sim.services.rds.outages import failover_times, find_times_s, list_outages
 from feitian_sim.services.rds.stalls import stalled
 
 _TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
-_STOPPED, _ELECTED, _READY = "rds.primary_stopped", "rds.primary_elected", "rds.primary_ready"
+_READY = "rds.primary_ready"
 #: A replica that is this far behind at the end of a run has more than the usual records in flight, in seconds.
 #: Source: own choice.
 _BEHIND_S = 1.0
@@ -90,7 +87,7 @@ def _longest_pause(tables: Tables) -> Measured:
     for name, found in databases:
         in_flight = unfinished if len(databases) == 1 else rows(unfinished, load=tuple(np.unique(found["load"])))
         open_s = in_flight.get("start_s", np.zeros(0))
-        served_s = _times_s(tables, _COMMIT, name)
+        served_s = find_times_s(tables, _COMMIT, name)
         if not len(served_s):
             # Transactions that only read have no commit record.
             served_s = found["time_s"][found["error"] == ""]
@@ -99,44 +96,6 @@ def _longest_pause(tables: Tables) -> Measured:
         has_failed = among(found["error"], _FAILURES)
         pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
-
-
-def _times_s(tables: Tables, kind: str, database: str, **values: object) -> Floats:
-    return rows(tables.columns(kind), database=database, **values).get("time_s", np.zeros(0))
-
-
-def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
-    """Yield three times per failover: primary lost, successor elected, successor serving.
-
-    A time is infinity if the event has not happened. The successor may be the same member in a new term.
-    """
-    return (times_s for _, _, times_s in _ended_terms(tables))
-
-
-def _find_pauses(tables: Tables, member: str) -> list[Interval]:
-    """Return the periods in which a member's process was paused."""
-    changes = rows(tables.columns("ecs.guest_paused"), process=name_process(member))
-    edges_s = [*changes.get("time_s", np.zeros(0)).tolist(), math.inf]
-    return list(zip(edges_s[::2], edges_s[1::2], strict=False))
-
-
-def _ended_terms(tables: Tables) -> Iterator[tuple[str, int, tuple[float, float, float]]]:
-    """Yield the database, the index and the :func:`failover_times` of each term of a primary that has ended."""
-    unreachable = unreachable_hosts(tables)
-    for name, terms in _by_database(tables.columns("rds.primary_located")):
-        ready_s, epochs = [*terms["time_s"].tolist(), math.inf], [*terms["epoch"].tolist(), None]
-        for term, host in enumerate(terms["host"].tolist()):
-            served_s = ready_s[term + 1]
-            # A paused primary stops only after its successor serves.
-            lost_s = min([served_s, *_times_s(tables, _STOPPED, name, epoch=epochs[term]).tolist()])
-            member = rows(tables.columns(_READY), database=name)["member"][term]
-            for start_s, end_s in (*unreachable.get(host, ()), *_find_pauses(tables, str(member))):
-                if start_s <= lost_s <= end_s:
-                    lost_s = max(start_s, ready_s[term])
-            if math.isfinite(lost_s):
-                # Earlier elections, whose winner did not serve, are part of the wait for the lease.
-                elected_s = _times_s(tables, _ELECTED, name, epoch=epochs[term + 1]).tolist()
-                yield name, term, (lost_s, max(lost_s, min([served_s, *elected_s])), served_s)
 
 
 def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
@@ -211,13 +170,27 @@ def _lost(tables: Tables) -> Measured:
 
 METRICS: tuple[Metric, ...] = (
     Metric(
+        "rds.outage_s",
+        "s",
+        "Each time that a database could not commit because its primary, or the standby that its commits wait for, was "
+        "dead, paused, without a proxy or cut off, whether or not the primary kept its lease (rds.primary_located, "
+        "rds.standby_located, rds.member_stopped, ecs.guest_paused, ecs.host_reachability). It ends when that member or "
+        "its successor serves, when the primary continues without the standby, or with the run. A stalled disk shows "
+        "only in rds.longest_commit_pause_s.",
+        lambda tables: lengths(list_outages(tables), tables),
+        statistics=True,
+        label="RDS database outage",
+        category="failure",
+        better="lower",
+        headline=("max",),
+    ),
+    Metric(
         "rds.failover_s",
         "s",
         "Time from the loss of each primary until the next one serves (rds.primary_ready). A primary is lost when it "
-        "stops (rds.primary_stopped), or from the fault that paused it or its host, or cut it off "
-        "(ecs.guest_paused, ecs.host_reachability). One "
-        "that keeps its lease but cannot commit, as when its disk stalls, shows in rds.longest_commit_pause_s. The "
-        "next primary may be the same member, if it returns before another one is promoted.",
+        "stops (rds.primary_stopped), or from the fault that paused it or its host, stopped its proxy or cut it off "
+        "(ecs.guest_paused, ecs.host_reachability). A primary that continues in the same term has no failover: see "
+        "rds.outage_s. The next primary may be the same member, if it returns before another one is promoted.",
         _failover(0, 2),
         statistics=True,
         label="RDS failover time",
@@ -428,29 +401,6 @@ METRICS: tuple[Metric, ...] = (
         better="higher",
     ),
 )
-
-
-def list_periods(tables: Tables) -> Iterator[Period]:
-    """Yield the periods in which some database had no primary, and those in which a primary had no standby."""
-    failovers = [(lost_s, served_s) for lost_s, _, served_s in failover_times(tables)]
-    yield from join_periods("rds", "no primary", Effect.OUTAGE, failovers)
-    yield from join_periods("rds", "no standby", Effect.RECOVERY, _list_missing_standbys(tables))
-
-
-def _list_missing_standbys(tables: Tables) -> Iterator[Interval]:
-    """Yield the intervals in which a primary had no standby in its in-sync set, once its database has had one."""
-    for name, joined in _by_database(tables.columns("rds.standby_joined")):
-        for kind in (_READY, "rds.standby_left"):
-            for start in iterate_facts(tables, kind, database=name):
-                if start.time_s < joined["time_s"][0]:
-                    continue
-                ends_s = [*joined["time_s"][joined["epoch"] == start.epoch]]
-                ends_s += [*_times_s(tables, _STOPPED, name, epoch=start.epoch)]
-                # A paused primary stops only after its successor serves.
-                ends_s += [
-                    term.time_s for term in iterate_facts(tables, _READY, database=name) if term.epoch > start.epoch
-                ]
-                yield start.time_s, min((end_s for end_s in ends_s if end_s >= start.time_s), default=math.inf)
 
 
 def _count_cached_pages(run: MeasuredRun) -> int:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.kuafu import CallError, IncomingCall
+from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.commit_gate import CommitGate
@@ -25,7 +26,7 @@ from feitian_sim.services.rds.engine.epochs import common_lsn
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.engine.transactions import COMMITS, Transaction, Transactions
 from feitian_sim.services.rds.errors import DEADLOCK, READ_ONLY, SERVER_LOST, RdsError
-from feitian_sim.services.rds.facts import CommitAnswered, DeadlockFound, StandbyJoined, StandbyLeft
+from feitian_sim.services.rds.facts import CommitAnswered, DeadlockFound, StandbyJoined, StandbyLeft, StandbyLocated
 from feitian_sim.services.rds.send_window import SendWindow
 from feitian_sim.services.rds.statements import Select
 
@@ -119,6 +120,8 @@ class Primary:
         # The in-sync set (members that may take over): as desired, and as written in Nuwa.
         self._in_sync: tuple[str, ...] = (member.name,)
         self._written: tuple[str, ...] = self._in_sync
+        # The link that the last StandbyLocated was about.
+        self._located_link: _Link | None = None
         self._is_writing = False
         self._has_timer = False
         #: Whether it accepts no new transactions, since it is handing over to another member.
@@ -423,7 +426,21 @@ class Primary:
                 self._in_sync = (self._member.name, link.name)
                 self._sim.emit(StandbyJoined(self._database.name, link.name, self.epoch, link.acked_lsn))
                 self._write_in_sync()
+        if link is not self._located_link and link.name in self._in_sync and link.acked_lsn >= link.catch_up_lsn:
+            self._emit_standby_located(link)
         self._advance()
+
+    def _emit_standby_located(self, link: _Link) -> None:
+        self._located_link = link
+        self._sim.emit(
+            StandbyLocated(
+                database=self._database.name,
+                epoch=self.epoch,
+                member=link.name,
+                boot=self._boots[link.name],
+                host=TcpAddress.parse(link.address).machine,
+            )
+        )
 
     # Without the standby
 
@@ -452,6 +469,7 @@ class Primary:
         for link in self._links.values():
             link.catch_up_lsn = self.gate.durable_lsn
         self._in_sync = (self._member.name,)
+        self._located_link = None
         self._write_in_sync()
 
     def _write_in_sync(self) -> None:

@@ -79,9 +79,10 @@ RDS = Subsystem(
     error_codes_in="feitian_sim.services.rds.messages:error_codes_in",
     health="feitian_sim.services.rds.health:inspect",
     decisions="feitian_sim.services.rds.catch_up:describe_decisions",
-    periods="feitian_sim.services.rds.metrics:list_periods",
+    periods="feitian_sim.services.rds.outages:list_periods",
     title="RDS (databases)",
     summary=(
+        SummaryRow("rds.outage_s.max", "Longest database outage"),
         SummaryRow("rds.failover_s.max", "Longest failover time"),
         after_faults("rds.longest_commit_pause_s", "Longest time without a commit"),
         if_positive("rds.unreplicated_commits_count", "Commits without a second copy"),

@@ -117,7 +117,7 @@ RATE = "pangu.read_bytes_per_s"
 def test_the_default_metric_is_one_that_settings_can_move(settings: list[str], latency_s: float, metric: str) -> None:
     text = "{name: a, duration: 9s, cluster: {racks: 5, machines_per_rack: 1}, pangu: {dataset: {bytes: 1GB}}}"
     loaded = load_text(text, overrides=["load=[{kind: read}]", *settings])
-    runs = [{"pangu.chunks_lost": 0.0, LATENCY: latency_s, RATE: 1e6, "replog.leaderless_s.max": 0.2}]
+    runs = [{"pangu.chunks_lost": 0.0, LATENCY: latency_s, RATE: 1e6, "nuwa.leaderless_s.max": 0.2}]
     assert choose_metric(loaded, runs, None) == metric
     with pytest.raises(ScenarioError, match=r"not every run measures pangu\.write_latency_s\.p99"):
         choose_metric(loaded, runs, "pangu.write_latency_s")

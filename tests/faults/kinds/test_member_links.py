@@ -86,6 +86,6 @@ def test_writers_notice_a_stalled_disk_only_if_the_leader_needs_it(needs_disk: b
         "faults: [{kind: disk-hang, at: 2s, duration: 3s, target: {leader: nuwa.server}}]"
     )
     metrics = build(load_text(text)).run().metrics
-    assert metrics["replog.elections_count"] == needs_disk
+    assert metrics["nuwa.elections_count"] == needs_disk
     # The election timeout of 120 ms, an election within 60 ms, and at most one backoff of 100 ms.
     assert 0.12 < metrics["nuwa.write_pause_s"] < 0.3 if needs_disk else metrics["nuwa.write_pause_s"] < 0.01

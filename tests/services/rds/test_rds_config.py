@@ -14,7 +14,8 @@ from feitian_sim.runtime.decisions import Action
 from feitian_sim.services.rds.catch_up import describe_decisions
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.instances import instances_of
-from feitian_sim.services.rds.metrics import METRICS, list_periods
+from feitian_sim.services.rds.metrics import METRICS
+from feitian_sim.services.rds.outages import list_periods
 from tests.support.services.rds_harness import RdsHarness
 
 
