@@ -10,7 +10,13 @@ import pytest
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.scenario import RunResult, build
 from feitian_sim.scenario.platform.requests import find_requests
-from tests.tools.failovers.cell_checks import LOADS, check_elision, evaluate_cell, read_documented_table
+from tests.tools.failovers.cell_checks import (
+    LOADS,
+    check_elision,
+    check_outage_is_shown,
+    evaluate_cell,
+    read_documented_table,
+)
 from tests.tools.failovers.cell_runs import is_disrupted, run_temporary
 from tests.tools.failovers.cells import find_cell, list_cells, list_declared_roles, load_scenario, read_scenario
 
@@ -60,11 +66,18 @@ def test_every_declared_role_is_paused_killed_and_crashed() -> None:
         ("kill", "kuafu.proxy beside shennong.master as leader"),
         ("kill", "fuxi.worker of jobs"),
         ("pause", "fuxi.jobmaster of ots"),
+        ("pause", "rds.standby"),
         ("kill", "fuxi.tubo beside fuxi.worker of ots"),
     ],
 )
 def test_requests_recover_from_the_fault_of_one_process(fault: str, process: str) -> None:
     assert [(finding.cause, finding.detail) for finding in evaluate_cell(find_cell(fault, process))] == []
+
+
+def test_an_outage_that_the_screen_misses_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("feitian_sim.services.rds.outages._list_standby_waits", lambda tables, term: [])
+    cell = find_cell("pause", "rds.standby")
+    assert list(check_outage_is_shown(cell, run_temporary(cell)))
 
 
 def test_an_elision_that_ignores_proxies_is_found(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -74,12 +74,13 @@ def read_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> It
     measured = list_workloads(record.metrics)
     for workload in workloads:
         if (requests := find_requests(workload)) is not None:
-            yield _describe_requests(workload, requests, is_withheld=workload not in measured)
+            yield describe_requests(workload, requests, is_withheld=workload not in measured)
         elif workload in measured:
             raise EnvironmentFailure(f"{run_folder} lacks the facts of the workload {workload}: run the scenario again")
 
 
-def _describe_requests(workload: str, requests: LoadRequests, *, is_withheld: bool) -> WorkloadRequests:
+def describe_requests(workload: str, requests: LoadRequests, *, is_withheld: bool) -> WorkloadRequests:
+    """Return the requests of a workload as the columns of ``results.requests``."""
     requests = requests.count_rejections_as_failures()
     operation = requests.op
     outcome = np.full(len(operation), RequestOutcome.SUCCEEDED, dtype=np.int8)

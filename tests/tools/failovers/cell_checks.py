@@ -5,10 +5,22 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+import pytest
+
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu import KuafuConfig
 from tests.support.paths import REPOSITORY
 from tests.tools.failovers.cell_runs import FAULT_ENDS_S, STALL_S, CellRun, is_disrupted, run_permanent, run_temporary
+from tests.tools.failovers.cell_screens import (
+    find_shown_outage_s,
+    list_hangs,
+    list_hit_processes,
+    list_hit_systems,
+    list_outages,
+    measure_overlap_s,
+    measure_table_of_workloads,
+    recompute_table_row,
+)
 from tests.tools.failovers.cells import Cell
 from tests.tools.failovers.oracle import Node
 
@@ -35,6 +47,8 @@ _REACTION_TOLERANCE_S = 2
 #: An outage may include a call to a crashed machine. That call fails after ``kuafu.keepalive``, or earlier if lost
 #: heartbeats end its connection (see :mod:`feitian_sim.replog.heartbeat_elision`).
 _OUTAGE_TOLERANCE_S = KuafuConfig().keepalive / SECOND
+#: These loads use chunk servers or workers on every machine, so they also wait for those when a whole machine is away.
+_SPREAD_LOADS = ("files", "objects", "jobs", "queries")
 _TABLE_WORKER = "fuxi.worker of ots"
 
 
@@ -105,6 +119,46 @@ def check_tables_continue(cell: Cell, run: CellRun) -> Iterator[Finding]:
         yield Finding(run.scenario, "healthy table workers stop serving", _describe(run, "rows"))
 
 
+def check_outage_is_shown(cell: Cell, run: CellRun) -> Iterator[Finding]:
+    """The outages of the systems that a fault hits cover at least half of the time in which requests hang."""
+    systems = list_hit_systems(cell)
+    if not systems:
+        return
+    hangs = list_hangs(run, _list_dependent_loads(cell, systems))
+    hang_s = sum(end_s - start_s for start_s, end_s in hangs)
+    outages = list_outages(run, systems)
+    covered_s = measure_overlap_s(hangs, outages)
+    names = " or ".join(systems)
+    if covered_s < hang_s / 2:
+        detail = f"requests hang for {hang_s:.1f} s, and outages of {names} cover {covered_s:.1f} s of that"
+        yield Finding(run.scenario, "the timeline misses an outage", detail)
+    longest_s = max((end_s - start_s for start_s, end_s in outages), default=0.0)
+    shown_s = find_shown_outage_s(run, systems)
+    if shown_s < longest_s / 2:
+        detail = f"the longest outage of {names} is {longest_s:.1f} s in the timeline, but {shown_s:.1f} s in the summary"
+        yield Finding(run.scenario, "the summary misses an outage", detail)
+
+
+def _list_dependent_loads(cell: Cell, systems: Collection[str]) -> list[str]:
+    """Return the loads that wait for a table worker, a database server or a leader that the fault hits, and no other."""
+    loads = [load for system, load in (("ots", "rows"), ("rds", "commits")) if system in systems]
+    leaders = {process.role for process in list_hit_processes(cell) if process.is_leader}
+    for row in read_documented_table("Role that is away"):
+        if row["Role that is away"] in leaders:
+            loads += [LOADS[workload] for workload, effect in row.items() if effect == "stop"]
+    return [load for load in loads if not (cell.hits_machine and load in _SPREAD_LOADS)]
+
+
+def check_table_of_workloads(run: CellRun) -> Iterator[Finding]:
+    """The table of workloads follows from ``results.requests`` by the documented rules."""
+    for load, shown in measure_table_of_workloads(run).items():
+        expected = recompute_table_row(run, load)
+        if shown != pytest.approx(expected):
+            yield Finding(
+                run.scenario, "the table of workloads differs from the requests", f"{load}: {shown}, {expected}"
+            )
+
+
 def check_elision(elided: CellRun, explicit: CellRun) -> Iterator[Finding]:
     """The systems react as early, and are away as long, with elided heartbeats as with explicit ones."""
     for measure_s, tolerance_s in (
@@ -133,6 +187,7 @@ def evaluate_cell(cell: Cell) -> list[Finding]:
     """Run a cell, and again without elision or with a permanent fault where that is needed. Return the findings."""
     run = run_temporary(cell)
     findings = [*check_hit(run), *check_failovers(run), *check_healing(run), *check_tables_continue(cell, run)]
+    findings += [*check_outage_is_shown(cell, run), *check_table_of_workloads(run)]
     if cell.tests_elision:
         findings += check_elision(run, run_temporary(cell, elide=False))
     disrupted = run.list_disrupted(after_s=FAULT_ENDS_S - STALL_S)

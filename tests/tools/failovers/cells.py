@@ -62,6 +62,11 @@ class Cell:
         """Whether it hits a leader or a proxy."""
         return any(process.is_leader or process.role == PROXY_ROLE for process in self.processes)
 
+    @property
+    def hits_machine(self) -> bool:
+        """Whether it stops all processes of a machine, or their messages."""
+        return self.fault == "crash" or self.processes[0].role == PROXY_ROLE
+
     def create_fault(self, lasts_s: int | None) -> Node:
         """Return the entry of ``faults``; a permanent fault if ``lasts_s`` is None."""
         kind, lasting_key = _FAULTS[self.fault]
