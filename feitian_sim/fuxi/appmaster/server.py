@@ -11,7 +11,7 @@ It also probes the machines that run its workers (:mod:`..prober`), and clears a
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
@@ -152,7 +152,10 @@ class AppMasterServer(ABC):
             self.calls.query(machine, partial(self._stop_orphans, machine))
 
     def _stop_orphans(self, machine: str, reply: WorkerList) -> None:
-        if orphans := [state.worker for state in reply.workers if state.worker not in self.core.pool.workers]:
+        self._stop_unknown(machine, [state.worker for state in reply.workers])
+
+    def _stop_unknown(self, machine: str, workers: Iterable[int]) -> None:
+        if orphans := [worker for worker in workers if worker not in self.core.pool.workers]:
             self.calls.stop(machine, orphans)
 
     # From the FuxiMaster
@@ -202,6 +205,10 @@ class AppMasterServer(ABC):
         message: WorkersReady = call.message
         call.reply(Ack(self.link.epoch))
         self.update_core("workers_ready", self._place(message.machine), message.unit - 1, message.workers)
+        if self.core is not None and not self.core.is_held and not self.core.is_over:
+            # A request to start a worker can reach a machine after its loss and reboot. That worker would never get
+            # work, and would occupy the resources of its successor.
+            self._stop_unknown(message.machine, message.workers)
 
     def _workers_gone(self, call: IncomingCall) -> None:
         message: WorkersGone = call.message

@@ -65,6 +65,8 @@ class ServiceMaster:
         self._dismissed: dict[int, None] = {}
         # Machines that were queried for the workers of an earlier attempt, and have not been lost since.
         self._queried: dict[str, None] = {}
+        # Former workers that were never ready. The request to start them may still reach their machine.
+        self._unstarted: set[int] = set()
         self._holdings: dict[tuple[int, str], int] = {}
         #: Whether workers of an earlier attempt are still being recovered; no partitions are assigned meanwhile.
         self.is_held = False
@@ -174,6 +176,8 @@ class ServiceMaster:
         """Remove the workers of a lost machine. They may serve until they confirm their dismissal or their leases end."""
         self._queried.pop(machine, None)
         for worker in [candidate for candidate in self.pool.workers.values() if candidate.machine == machine]:
+            if not worker.ready:
+                self._unstarted.add(worker.number)
             self._depart(worker, worker.until_ns)
         for key in [key for key in self._holdings if key[1] == machine]:
             del self._holdings[key]
@@ -195,11 +199,28 @@ class ServiceMaster:
             has_left = number in self.departed or number in self._dismissed
             if worker is None and not self.pool.started_here(number) and not has_left:
                 worker = self.pool.add(role, machine, number)
+            if number in self._unstarted:
+                worker = self._take_back_late_worker(role, machine, number)
             if worker is not None:
                 worker.ready = True
                 self.failures.came_up(worker.role)
                 self.pool.effects.assigns.append((machine, number, worker.role))
         self._settle(now_ns)
+
+    def _take_back_late_worker(self, role: int, machine: str, number: int) -> Worker | None:
+        """Let a worker that has started after the loss of its machine replace a successor that still waits there.
+
+        The late worker has taken the successor's resources, so the successor cannot start. It has never had a lease or
+        a partition. Returns None if no successor waits.
+        """
+        self._unstarted.remove(number)
+        successor = next((worker for worker in self.pool.on(machine, role) if not worker.ready), None)
+        if successor is None:
+            return None
+        del self.pool.workers[successor.number]
+        self._unstarted.add(successor.number)
+        self.departed.pop(number, None)
+        return self.pool.add(role, machine, number)
 
     def workers_gone(self, machine: str, workers: Iterable[int], reason: str, now_ns: int) -> None:
         """Remove workers that are known to have ended or failed to start, and free their partitions at once."""

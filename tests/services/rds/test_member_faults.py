@@ -66,6 +66,15 @@ def test_a_fault_of_the_primary_costs_its_lease_and_no_commit(fault: str, overri
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("down_s", [18, 27])
+def test_a_host_that_also_ran_the_service_master_is_back_soon_after_its_reboot(down_s: int):
+    """The next ServiceMaster requests a worker on the crashed host. That request arrives after the reboot."""
+    result = run_with(f"machine-crash, duration: {down_s}s", LOCAL, f"duration={down_s + 15}s")
+    assert "lock-lost" in result.tables.column("fuxi.app_master_ended", "reason")
+    assert not list_unhealthy(result)
+
+
+@pytest.mark.slow
 def test_a_slow_primary_computes_longer():
     metrics = run_with("process-slow, factor: 1000", LOCAL, "duration=15s").metrics
     assert metrics["rds.transaction_latency_s.max"] == pytest.approx(1000 * 100e-6, rel=0.1)
