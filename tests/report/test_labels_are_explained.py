@@ -29,7 +29,7 @@ expect: [pangu.chunks_lost == 0]
 """
 #: What a label says about one study only: the scenario's names, a scope, and remarks in parentheses.
 PARTICULARS = re.compile(
-    r"\bmine\S*|\bpangu\.\S+|replicas=\d| in run 0| \(.*\)$|"
+    r"\bmine[\w-]*|\bpangu\.\S+|replicas=\d| in run 0| \(.*\)$|"
     r": (\d|passed|resources).*|, after the warm-up|\b\d+( jobs| unfinished|$)"
 )
 #: Their rows are names of metrics, or topics that their own cells explain.

@@ -21,6 +21,8 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.reference.explain import Explanation, explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
+#: The workload or the kind in a label such as "workload latency (readers), p99".
+_KIND = re.compile(r" \(.*?\)")
 _SEPARATOR = re.compile(r"[:,] | (during) (?:the )?| (since the first fault or operation)", re.IGNORECASE)
 #: What the table of designs adds to a label: a limit in parentheses, and the name of what fails.
 _LIMIT = re.compile(r" \([^()]*\)$")
@@ -64,6 +66,8 @@ def explain_label(text: str) -> tuple[Explanation, ...]:
     if found := _index_labels().get(_normalize(text)):
         return tuple(found)
     if found := _index_labels().get(_normalize(_NAMED_FAILURE.sub(f"a {ANY_UNIT}", _LIMIT.sub("", text)))):
+        return tuple(found)
+    if found := _index_labels().get(_normalize(_KIND.sub("", text))):
         return tuple(found)
     # A composed label, such as "p99 during repair" or "Pangu: repair, total time", has the meanings of its parts.
     parts = [part for part in _SEPARATOR.split(text) if part]
