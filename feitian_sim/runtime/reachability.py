@@ -29,12 +29,5 @@ class Reachability:
         """Return the share of the running witnesses that exchange messages with a machine; 0 without its proxy."""
         if not self._kuafu.is_relaying(machine):
             return 0.0
-        network = self._network
-        reached = [
-            network.connected(machine, witness)
-            and network.connected(witness, machine)
-            and not network.clogged(machine, witness)
-            for witness in self._witnesses
-            if witness.up
-        ]
+        reached = [self._network.can_exchange(machine, witness) for witness in self._witnesses if witness.up]
         return sum(reached) / len(reached) if reached else 1.0

@@ -145,6 +145,15 @@ def test_a_dead_standby_is_an_outage_while_commits_wait(on_timeout: str) -> None
     assert (outage_s >= 20) == (on_timeout == "wait")
 
 
+@pytest.mark.slow
+def test_a_cut_between_the_primary_and_its_standby_is_an_outage() -> None:
+    cut = "{kind: network-partition, at: 20s, duration: 3s, split: link, target: {leader: rds.agent}}"
+    result = run(DATABASE, 40, cut)
+    assert add_up_outages_s(result) == {"rds: waiting for the standby": pytest.approx(3)}
+    assert result.metrics["rds.longest_commit_pause_s"] >= 2.5
+    assert result.metrics["ecs.outages_count"] == 0
+
+
 def test_the_pause_of_an_earlier_boot_is_no_outage_of_the_primary() -> None:
     """Boot 1 is paused from 10 s to 90 s. Boot 2 of the same member serves from 40 s, and is paused for 3 s."""
     located = {

@@ -454,6 +454,10 @@ class Network:
         here, there = station.index, other.index
         return self.links.is_clogged(route(here, there)) or self.links.is_clogged(route(there, here))
 
+    def can_exchange(self, station: Station, other: Station) -> bool:
+        """Whether the network carries messages in both directions between two machines, even if those are down."""
+        return self.connected(station, other) and self.connected(other, station) and not self.clogged(station, other)
+
     def crosses(self, station: Station, other: Station, name: str) -> bool:
         """Whether the route between the two machines uses the link ``name``. Raises :class:`NoSuchLink`."""
         return not set(self.links_of(name)).isdisjoint(self.topology.route(station.index, other.index))

@@ -153,6 +153,14 @@ class StandbyLocated(Fact):
     host: str
 
 
+@fact("rds.replication_path_changed", canonical=False)
+class ReplicationPathChanged(Fact):
+    """The network has stopped, or resumed, carrying messages between a database's primary and its standby."""
+
+    database: str
+    is_cut: bool
+
+
 @fact("rds.member_stopped", canonical=False)
 class MemberStopped(Fact):
     """The process of a database server has died, or has stopped for an upgrade of its host."""

@@ -174,7 +174,8 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Each time that a database could not commit because its primary, or the standby that its commits wait for, was "
         "dead, paused, without a proxy or cut off, whether or not the primary kept its lease (rds.primary_located, "
-        "rds.standby_located, rds.member_stopped, ecs.guest_paused, ecs.host_reachability). It ends when that member or "
+        "rds.standby_located, rds.member_stopped, rds.replication_path_changed, ecs.guest_paused, "
+        "ecs.host_reachability). It ends when that member or "
         "its successor serves, when the primary continues without the standby, or with the run. A stalled disk shows "
         "only in rds.longest_commit_pause_s.",
         lambda tables: lengths(list_outages(tables), tables),

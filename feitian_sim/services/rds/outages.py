@@ -48,9 +48,14 @@ def find_times_s(tables: Tables, kind: str, database: str, **values: object) -> 
 def _list_interruptions(tables: Tables, *, member: str, boot: int, host: str) -> list[Interval]:
     """Return the intervals in which one boot of a member was paused, or its host was unreachable."""
     changes = rows(tables.columns("ecs.guest_paused"), process=name_process(member), boot=boot)
-    edges_s = [*changes.get("time_s", np.zeros(0)).tolist(), math.inf]
-    pauses = zip(edges_s[::2], edges_s[1::2], strict=False)
+    pauses = _pair_changes(changes.get("time_s", np.zeros(0)))
     return merged([*pauses, *unreachable_hosts(tables).get(host, ())])
+
+
+def _pair_changes(changes_s: Floats) -> list[Interval]:
+    """Return the intervals of a state that starts and ends in turn at these times."""
+    edges_s = [*changes_s.tolist(), math.inf]
+    return list(zip(edges_s[::2], edges_s[1::2], strict=False))
 
 
 def _clip(intervals: Iterable[Interval], from_s: float, until_s: float) -> list[Interval]:
@@ -116,6 +121,7 @@ def _list_standby_waits(tables: Tables, term: _Term) -> list[Interval]:
         stops = iterate_facts(tables, "rds.member_stopped", member=standby.member, boot=standby.boot)
         absences = [(stop.time_s, math.inf) for stop in stops if stop.time_s >= standby.time_s]
         absences += _list_interruptions(tables, member=standby.member, boot=standby.boot, host=standby.host)
+        absences += _pair_changes(find_times_s(tables, "rds.replication_path_changed", term.database))
         until_s = min((time_s for time_s in changes_s if time_s > standby.time_s), default=math.inf)
         waits += _clip(absences, standby.time_s, until_s)
     return _clip(waits, term.ready_s, term.lost_s)

@@ -26,6 +26,7 @@ from feitian_sim.services.rds.datasets import tables_of
 from feitian_sim.services.rds.instances import DatabaseInstances, instances_of
 from feitian_sim.services.rds.lease import replicas_of, service_of
 from feitian_sim.services.rds.ports import AGENT_PORT, AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
+from feitian_sim.services.rds.replication_paths import ReplicationPaths
 from feitian_sim.services.rds.server import ROLE, DatabaseProgram
 
 _FIRST_CLIENT_PORT = 42_000
@@ -146,6 +147,7 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
     """Build the RDS deployment and its host agents, and schedule the creation of the database VMs."""
     cell, ecs = RdsCell(context, config), context.cell(EcsCell)
     ecs.programs[ROLE] = cell.program
+    ReplicationPaths(context.datacenter)
     instances = DatabaseInstances(context.sim, ecs, config, context.datacenter.config)
     machine = context.datacenter.setup_machine
     context.at_start.append(lambda: instances.start(ecs.client(machine, "rds", name="rds.setup")))
