@@ -186,7 +186,8 @@ def _measure_periods(timeline: Timeline, duration_s: float) -> Iterator[_Measure
     """Yield the total time that each system spent in each state, or the number of its detections."""
     by_state: dict[tuple[str, str, Effect], list[Period]] = {}
     for period in sorted(timeline.periods, key=lambda period: period.start_s):
-        if period.effect not in _WORK:
+        # The total time at risk is the Summary's row of the time degraded.
+        if period.effect not in (*_WORK, Effect.AT_RISK):
             by_state.setdefault((period.system, period.state, period.effect), []).append(period)
     for (system, state, effect), periods in by_state.items():
         identifier = _create_identifier(f"{system} {state}")

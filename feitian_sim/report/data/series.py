@@ -1,7 +1,7 @@
 """Series: pure arithmetic that turns fact columns into the numbers that a figure shows.
 
 The figures that runs and studies share show the mean over runs with its confidence interval, as the tables do. The
-figures of single systems show the median, with a band from the minimum to the maximum.
+figures of single systems show the median, with a band from the minimum to the maximum. Few runs have no band.
 """
 
 from __future__ import annotations
@@ -21,6 +21,8 @@ from feitian_sim.kernel.measures.metric import Column, Durations
 Floats = npt.NDArray[np.float64]
 #: Standard errors on each side of a band of sampling error.
 BAND_ERRORS = NormalDist().inv_cdf((1 + CONFIDENCE) / 2)
+#: Figures show the spread of at least this many runs. Student's t is 12.7 for two runs, 4.3 for three and 2.8 for five.
+MIN_BAND_RUNS = 5
 #: A pause is a stall if this many events were to be expected in it. By chance, none comes once in 500 million pauses.
 _STALL_EVENTS = 20
 #: A window is a spike if its rate is higher than that of so many windows before it.
@@ -167,7 +169,7 @@ def held(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> 
 
 
 def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
-    """Combine runs into a median series with a min-max band. A single run has no band."""
+    """Combine runs into a median series with a min-max band. Fewer than ``MIN_BAND_RUNS`` have no band."""
     if len(runs) == 1:
         return Series(x, runs[0])
     stacked = np.stack(runs)
@@ -176,7 +178,7 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     middle[known] = np.nanmedian(stacked[:, known], axis=0)
     low[known] = np.nanmin(stacked[:, known], axis=0)
     high[known] = np.nanmax(stacked[:, known], axis=0)
-    return Series(x, middle, low, high)
+    return Series(x, middle, low, high) if len(runs) >= MIN_BAND_RUNS else Series(x, middle)
 
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:
@@ -205,16 +207,18 @@ def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -
 def mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     """Combine runs of non-negative values into their mean, with its 95 % interval by Student's t.
 
-    A run that is NaN at a point is left out there.
+    A run that is NaN at a point is left out there. A mean of fewer than ``MIN_BAND_RUNS`` runs has no interval.
     """
     if len(runs) == 1:
         return Series(x, runs[0])
-    from scipy.special import stdtrit
-
     values = np.stack(runs)
     known = np.count_nonzero(~np.isnan(values), axis=0)
     mean = np.nansum(values, axis=0) / np.where(known > 0, known, np.nan)
-    freedom = np.where(known > 1, known - 1, np.nan)
+    if len(runs) < MIN_BAND_RUNS:
+        return Series(x, mean)
+    from scipy.special import stdtrit
+
+    freedom = np.where(known >= MIN_BAND_RUNS, known - 1, np.nan)
     half = stdtrit(freedom, (1 + CONFIDENCE) / 2) * np.sqrt(np.nansum((values - mean) ** 2, axis=0) / (freedom * known))
     return Series(x, mean, np.maximum(mean - half, 0.0), mean + half)
 

@@ -29,6 +29,8 @@ class VariantValue:
     chance_mark: str = ""
     #: The published or closed-form value, if there is one.
     reference: float | None = None
+    #: The number of runs that have a value.
+    run_count: int = 1
     #: Such as ``2 of 5 runs`` if only some runs have a value; empty otherwise.
     coverage: str = ""
     #: Whether it is a total for which nothing happened in any run.
@@ -203,6 +205,7 @@ def _read_value(
         is_estimate=definition.counts_requests and is_sampled,
         chance_mark=chance_mark,
         reference=reference,
+        run_count=estimate["runs"],
         coverage=describe_coverage(estimate["runs"], run_count),
         is_idle=bool(estimate.get("idle")),
     )

@@ -19,6 +19,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.data.run_curves import RunCurves, open_run, read_run
+from feitian_sim.report.data.series import MIN_BAND_RUNS
 from feitian_sim.report.figures.drawing.style import VARIANTS, SeriesStyle, choose_styles
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, Scale
 
@@ -194,7 +195,9 @@ class Variants:
     def describe_runs(self) -> str:
         """Return the sentence of a caption on the runs behind each line."""
         count = max((len(self._list_runs(point)) for point in self.shown), default=0)
-        return f" Means of {count} runs, with 95 % intervals." if count > 1 else " One run of each variant."
+        if count >= MIN_BAND_RUNS:
+            return f" Means of {count} runs, with 95 % intervals."
+        return f" Means of {count} runs." if count > 1 else " One run of each variant."
 
     def open_runs(self, point: Point) -> Iterator[Tables]:
         """Yield the facts of a variant's finished runs, in the order of :meth:`read_runs`."""

@@ -65,8 +65,10 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
     other_cards = [card for card in cards if card not in side_cards]
     side_rows = sum(len(section.rows) for card in side_cards for section in card if isinstance(section, Table))
     lead_card_count = 1 if report.lead_figure_count == 1 and side_rows > _MAX_ROWS_BESIDE_FIGURE else 0
-    lead_figures = [_describe_figure(each, is_lead=True) for each in gallery.drawings[: report.lead_figure_count]]
-    figures = {each.name: _describe_figure(each) for each in gallery.drawings[report.lead_figure_count :]}
+    drawings = [drawing for drawing in gallery.drawings if drawing.name not in gallery.repeated]
+    repeated = {name: f"its panels are in {other}; see figures/{name}.svg" for name, other in gallery.repeated.items()}
+    lead_figures = [_describe_figure(each, is_lead=True) for each in drawings[: report.lead_figure_count]]
+    figures = {each.name: _describe_figure(each) for each in drawings[report.lead_figure_count :]}
     folded_figures = {
         title: [figures.pop(name) for name in names if name in figures] for title, names in report.group_figures().items()
     }
@@ -89,7 +91,7 @@ def format_page(report: Report, gallery: Gallery, *, has_console: bool = False) 
         cards=other_cards[lead_card_count:],
         open_figures=list(figures.values()),
         folded_figures={title: members for title, members in folded_figures.items() if members},
-        omitted=gallery.omitted,
+        omitted=repeated | gallery.omitted,
         folded_sections=[each for each in sections if each.priority >= Priority.DETAIL and each not in shown],
         time_plot_assets=format_time_plot_assets() if has_time_plots else "",
     )

@@ -23,18 +23,16 @@ from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.axis import Axis
 from matplotlib.figure import Figure
-from matplotlib.font_manager import FontProperties
+from matplotlib.layout_engine import LayoutEngine
 from matplotlib.lines import Line2D
-from matplotlib.text import Text
-from matplotlib.textpath import text_to_path
 from matplotlib.ticker import (
-    FixedLocator,
     FuncFormatter,
     LogFormatterSciNotation,
     LogLocator,
     MaxNLocator,
     NullFormatter,
     ScalarFormatter,
+    SymmetricalLogLocator,
 )
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
@@ -42,10 +40,20 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.data.series import Series
+from feitian_sim.report.figures.drawing.edits import (
+    DecadeLocator,
+    PointLocator,
+    ViewFitter,
+    escape_formulas,
+    escape_names,
+    measure_text,
+    read_texts,
+)
 from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
     COLUMN_IN,
     FORMATS,
+    LABEL_POINTS,
     MARK_GREY,
     PAGE_IN,
     SOLID,
@@ -87,29 +95,6 @@ class Omitted:
     reason: str
 
 
-class _PowerFormatter(LogFormatterSciNotation):
-    """The default ticks of a logarithmic axis. They are the only text of a figure that is a formula."""
-
-    def format_ticks(self, values: list[float]) -> list[str]:
-        if isinstance(axis := self.axis, Axis):
-            get_ticks = axis.get_major_ticks if axis.get_major_formatter() is self else axis.get_minor_ticks
-            for tick in get_ticks(len(values)):
-                tick.label1.set_parse_math(True)
-                tick.label2.set_parse_math(True)
-        return super().format_ticks(values)
-
-
-def _keep_labels_literal(axes: Axes) -> None:
-    """Show all text as it is written, also in axes that the caller has created in another style."""
-    for text in axes.findobj(Text):
-        text.set_parse_math(False)
-    for axis in (axes.xaxis, axes.yaxis):
-        if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
-            axis.set_major_formatter(_PowerFormatter())
-        if isinstance(axis.get_minor_formatter(), LogFormatterSciNotation):
-            axis.set_minor_formatter(_PowerFormatter())
-
-
 def _count_visible_ticks(axis: Axis) -> int:
     low, high = sorted(axis.get_view_interval())
     return sum(low <= tick <= high for tick in axis.get_majorticklocs())
@@ -130,23 +115,42 @@ class Drawing(Figure):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self._images: dict[str, bytes] = {}
+        self._fitting_engine: LayoutEngine | None = None
 
     def __repr__(self) -> str:
         return f"Drawing(name={self.name!r}, title={self.title!r})"
 
+    def freeze_layout(self) -> None:
+        """Compute the layout once for all formats: one for each took a third of the time. An edit computes it again."""
+        self._fitting_engine = self.get_layout_engine()
+        assert self._fitting_engine is not None
+        self._fitting_engine.execute(self)
+        # Not "none", for which matplotlib draws each figure twice when it is saved.
+        self.set_layout_engine(None)
+        for fitter in self.findobj(ViewFitter):
+            fitter.fit()
+        self.stale = False
+
+    def subplots_adjust(self, *arguments: Any, **options: Any) -> None:
+        """Set the margins, which later edits then leave as they are."""
+        self._fitting_engine = None
+        super().subplots_adjust(*arguments, **options)
+
     def savefig(self, *arguments: Any, **options: Any) -> None:
-        """Save the figure using the style in which it was drawn."""
+        """Save the figure using the style in which it was drawn. After an edit, its margins are fitted again."""
         with paper_style():
+            if self.stale:
+                self._images.clear()
+                if self._fitting_engine is not None and self.get_layout_engine() is None:
+                    self._fitting_engine.execute(self)
             Figure.savefig(self.host or self, *arguments, **options)
+        # Saving marks the figure as changed although it is not.
+        self.stale = False
 
     def image(self, image_format: str) -> bytes:
         """Render the figure as svg, pdf or png. The result is cached until the figure changes."""
-        if self.stale or self.host:
-            self._images.clear()
-        if image_format not in self._images:
+        if self.stale or self.host or image_format not in self._images:
             self._images[image_format] = image(self, image_format)
-            # Saving marks the figure as changed although it is not.
-            self.stale = False
         return self._images[image_format]
 
     def csv(self) -> str:
@@ -183,6 +187,7 @@ class Panel:
     ) -> None:
         self.builder, self.axes, self.name = builder, axes, name
         self.x_scale, self.y_scale = x_scale, y_scale
+        self.fitter = ViewFitter(axes)
         self.entries: dict[str, Artist] = {}
         self.curves: list[Line2D] = []
         self._y_label = y_label
@@ -269,12 +274,16 @@ class Panel:
             self.axes.plot(x, y, color=line.get_color(), linestyle="none", zorder=4, **series_style)
             self.builder.mark_hollow()
 
+    def add_footnote(self, footnote: str, x: float, y: float) -> None:
+        """Put the sign with which a footnote starts beside a point, which is in the units of the axes."""
+        self.axes.annotate(footnote[0], (x, y), xytext=(2.5, 1), textcoords="offset points", fontsize=9)
+        self.builder.mark_footnote(footnote)
+
     def set_logarithmic(self, which: Literal["x", "y"], low: float, high: float) -> None:
         """Make an axis logarithmic from ``low`` to ``high``, in its unit, with plain numbers as ticks."""
         self.axes.set(**{f"{which}scale": "log", f"{which}lim": (low, high)})
         axis = self.axes.xaxis if which == "x" else self.axes.yaxis
-        if high < 100 * low:
-            axis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
+        axis.set_major_locator(DecadeLocator())
         axis.set_major_formatter(PLAIN)
         axis.set_minor_formatter(NullFormatter())
 
@@ -297,10 +306,11 @@ class Panel:
         decades = [float(10**power) for power in range(len(str(max(1, int(largest)))))]
         kept = decades[:: -(-len(decades) // 4)]
         self.axes.set_yscale("symlog", linthresh=1, linscale=0.4)
-        self.axes.yaxis.set_major_locator(FixedLocator([0, *kept]))
-        self.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
-        self.axes.yaxis.set_minor_locator(FixedLocator(decades))
-        self.axes.set_ylim(0, 1.6 * max(1.0, largest))
+        limits = self.axes.set_ylim(0, 1.6 * max(1.0, largest))
+        axis = self.axes.yaxis
+        axis.set_major_locator(PointLocator([0, *kept], limits, axis.get_major_locator()))
+        axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+        axis.set_minor_locator(SymmetricalLogLocator(linthresh=1, base=10))
 
     def limit_axes(self, rows: Sequence[Row]) -> None:
         """Cap percentage axes at 100 % unless ``rows`` has a larger value; start a linear y axis at 0."""
@@ -316,10 +326,13 @@ class Panel:
             is_cut = True
         for line in axes.lines if is_cut else ():
             # A point or a line at 100 % is drawn whole.
-            (left, right), (bottom, top) = sorted(axes.get_xlim()), sorted(axes.get_ylim())
-            x, y = np.asarray(line.get_xydata(), dtype=np.float64).T
-            if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
+            if line.get_transform() is axes.transData:
                 line.set_clip_on(False)
+
+    def fit_whole_lines(self) -> None:
+        """Clip each line that is drawn whole as soon as one of its points lies outside the limits."""
+        lines = [line for line in self.axes.lines if line.get_transform() is self.axes.transData]
+        self.fitter.whole_lines = [line for line in lines if not line.get_clip_on()]
 
     def label_narrow_log_axes(self) -> None:
         """Give finer ticks to a logarithmic axis that shows fewer than two: its values could not be read."""
@@ -327,7 +340,7 @@ class Panel:
             if not isinstance(axis.get_major_locator(), LogLocator) or _count_visible_ticks(axis) >= 2:
                 continue
             # Where even these are too few, matplotlib uses the ticks of a linear axis.
-            axis.set_major_locator(LogLocator(subs=(1.0, 2.0, 5.0)))
+            axis.set_major_locator(DecadeLocator())
             if isinstance(axis.get_major_formatter(), LogFormatterSciNotation):
                 axis.set_major_formatter(PLAIN)
             axis.set_minor_formatter(NullFormatter())
@@ -360,7 +373,7 @@ class Panel:
             [fill(label, _LEGEND_CHARACTERS) for label in self.entries],
             loc="lower left",
             bbox_to_anchor=(-0.02, 1.0),
-            borderaxespad=lift_points / 6.8,
+            borderaxespad=lift_points / LABEL_POINTS,
             ncols=columns,
             title=self.builder.legend_title or None,
             alignment="left",
@@ -400,6 +413,13 @@ class FigureBuilder:
             self.figure.host = axes[0].figure.figure
             # A layout engine has yet to widen the axes.
             self.width_in = 1.15 * axes[0].bbox.width / axes[0].figure.dpi + _LABELS_IN
+        # What the caller has put into its axes may have formulas.
+        self._callers_texts = {text: written for own in axes for text, written in read_texts(own).items()}
+        self._callers_artists = [
+            artist
+            for own in axes
+            for artist in (*own.lines, own.xaxis.get_major_formatter(), own.yaxis.get_major_formatter())
+        ]
         self.panels: list[Panel] = []
         #: What the series in the legend are values of.
         self.legend_title = ""
@@ -446,6 +466,10 @@ class FigureBuilder:
     def mark_hollow(self, label: str = "hollow: lower bound") -> None:
         """Explain hollow markers in the legend."""
         self.mark(label, Line2D([], [], color=MARK_GREY, ls="none", marker="o", markersize=4, markerfacecolor="white"))
+
+    def mark_footnote(self, footnote: str) -> None:
+        """Add a footnote, which starts with its sign, to the legend."""
+        self.mark(footnote, Line2D([], [], linestyle="none"))
 
     def mark_ring(self) -> None:
         """Explain the rings of a Pareto front in the legend."""
@@ -499,35 +523,33 @@ class FigureBuilder:
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
                 panel.label_narrow_log_axes()
                 panel.abbreviate_millions()
+                panel.fit_whole_lines()
             if self.is_time_plot and any(panel.curves for panel in self.panels):
                 drawing.time_plot = self._record()
-            for axes in dict.fromkeys([*drawing.axes, *(panel.axes for panel in self.panels)]):
-                _keep_labels_literal(axes)
             for panel in self.panels if drawing.host else ():
                 panel.entries = (panel.entries if len(panel.entries) >= panel.min_named else {}) | self._marks
                 panel.min_named = 1
             rows = [panel.legend(2 + self.marks_points * (panel is self.panels[0])) for panel in self.panels]
+            for panel in self.panels:
+                escape_formulas(panel.axes, self._callers_texts)
+                escape_names(panel.axes, self._callers_artists)
             if drawing.host:
                 return drawing
             if self._marks:
                 columns, heading = fitting_columns(self._marks, self.width_in), "" if any(rows) else self.legend_title
                 rows.append(-(-len(self._marks) // columns) + bool(heading))
-                self.figure.legend(
+                legend = self.figure.legend(
                     list(self._marks.values()),
                     list(self._marks),
                     loc="outside lower center",
                     ncols=columns,
                     title=heading,
                 )
+                escape_formulas(legend, {})
             self.figure.align_ylabels([panel.axes for panel in self.panels])
             height_in = sum(self.heights_in) + _LEGEND_ROW_IN * sum(rows) + self.marks_points / 72
             self.figure.set_size_inches(self.width_in, height_in)
-            # The layout is computed once for all formats: one for each format took a third of the time.
-            engine = self.figure.get_layout_engine()
-            assert engine is not None
-            engine.execute(self.figure)
-            # Not "none", for which matplotlib draws each figure twice when it is saved.
-            self.figure.set_layout_engine(None)
+            self.figure.freeze_layout()
         return drawing
 
 
@@ -590,11 +612,6 @@ def draw_named(figures: Mapping[str, Callable[..., Drawing | Omitted]], name: st
     if isinstance(drawn, Omitted):
         raise ScenarioError(f"no figure {name!r}: {drawn.reason}")
     return drawn
-
-
-def measure_text(text: str, font_points: float) -> float:
-    """Return the width of a line of text in points."""
-    return float(text_to_path.get_text_width_height_descent(text, FontProperties(size=font_points), False)[0])
 
 
 def fitting_columns(entries: Mapping[str, Artist], width_in: float) -> int:

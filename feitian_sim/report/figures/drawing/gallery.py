@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import chain
 from pathlib import Path
 from typing import TypeVar
@@ -23,6 +23,8 @@ class Gallery:
 
     drawings: tuple[Drawing, ...]
     omitted: dict[str, str]
+    #: The drawings that the page leaves out, each with the name of the drawing that has all its panels.
+    repeated: Mapping[str, str] = field(default_factory=dict)
 
     def save(self, folder: Path, formats: Sequence[str] = DRAWN) -> list[Path]:
         """Write every drawing into a folder."""

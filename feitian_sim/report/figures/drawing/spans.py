@@ -8,18 +8,22 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
-from matplotlib.transforms import ScaledTranslation, Transform
+from matplotlib.text import Text
+from matplotlib.transforms import Bbox, ScaledTranslation, Transform, TransformedBbox
 
 from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
 from feitian_sim.kernel.measures.intervals import merged
 from feitian_sim.report.data.series import Series
-from feitian_sim.report.figures.drawing.builder import FigureBuilder, Panel, measure_text
+from feitian_sim.report.figures.drawing.builder import FigureBuilder, Panel
+from feitian_sim.report.figures.drawing.edits import TextWrapper, measure_lines, measure_text, measure_width, wrap_text
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
     FAULT_EDGE,
@@ -163,9 +167,9 @@ def draw_spans(builder: FigureBuilder, start_s: float, end_s: float) -> None:
             # A shade that is too narrow to see is a line too.
             if span.kind is SpanKind.LINE or span.end_s - span.start_s < seconds_per_point:
                 panel.axes.axvline(span.start_s / panel.x_scale.factor, color=FAULT_EDGE, linewidth=0.7, zorder=2)
-    _draw_names(builder, [span for span in marked if span.is_named], seconds_per_point)
     for (label, ticks), colour in zip(_group(select(SpanKind.TICK)).items(), _TICK_COLOURS, strict=False):
         _draw_markers(builder, label, [tick.start_s for tick in ticks], "|", colour)
+    _draw_names(builder, [span for span in marked if span.is_named])
 
 
 def draw_instants(builder: FigureBuilder, label: str, times_s: list[float], marker: str, colour: str) -> None:
@@ -202,48 +206,92 @@ def _shade(builder: FigureBuilder, start_s: float, end_s: float, colour: str) ->
         panel.axes.axvspan(start_s / factor, end_s / factor, facecolor=colour, alpha=0.7, linewidth=0, zorder=0)
 
 
-def _lift(panel: Panel, points: float) -> Transform:
-    """Return the transform in which y = 1 is that far above a panel."""
-    return panel.axes.get_xaxis_transform() + ScaledTranslation(0, points / 72, panel.axes.figure.dpi_scale_trans)
+def _lift(panel: Panel, points: float, transform: Transform | None = None) -> Transform:
+    """Return ``transform``, by default that of the panel's frame, moved up by some points."""
+    return (transform or panel.axes.transAxes) + ScaledTranslation(0, points / 72, panel.axes.figure.dpi_scale_trans)
 
 
-def _shorten(label: str, width_points: float) -> str:
-    """Return a label, without its end if it is wider than the axis."""
-    share = width_points / max(measure_text(label, LABEL_POINTS), 1.0)
-    return label if share >= 1 else label[: max(1, int(share * len(label)) - 2)] + "\N{HORIZONTAL ELLIPSIS}"
+def _find_share(panel: Panel, time_s: float) -> float:
+    """Return where a time is on the present time axis: 0 at its left end, and 1 at its right end."""
+    places = np.array([*panel.axes.get_xlim(), time_s / panel.x_scale.factor])
+    left, right, place = panel.axes.xaxis.get_transform().transform(places)
+    return float((place - left) / (right - left))
 
 
-def _draw_names(builder: FigureBuilder, spans: Sequence[Span], seconds_per_point: float) -> None:
-    """Write each name above the top panel, over a bar as long as its span, in the lowest row that has room."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Name:
+    """The name of a span above the top panel, and the bar or the marker below that name."""
+
+    span: Span
+    text: Text
+    mark: Line2D
+
+
+class _NameRows:
+    """The names of the spans that the time axis shows, each in the lowest row that has room."""
+
+    def __init__(self, top: Panel, names: Sequence[_Name], base_points: float) -> None:
+        self._top = top
+        self._names = names
+        self._base_points = base_points
+        #: The number of rows above which the legend stands.
+        self.row_count = 0
+
+    def arrange(self, width_points: float) -> int:
+        """Place the names for an axis of this width, and return the number of rows."""
+        top = self._top
+        taken_until: dict[int, float] = {}
+        for name in self._names:
+            span = name.span
+            start = _find_share(top, span.start_s)
+            end = start if span.kind is SpanKind.LINE else _find_share(top, span.end_s)
+            is_shown = start <= 1 and end >= 0
+            name.text.set_visible(is_shown)
+            name.mark.set_visible(is_shown)
+            if not is_shown:
+                continue
+            start = max(start, 0.0)
+            end = min(end, 1.0)
+            text_share = measure_lines(name.text) / width_points
+            left = min(start, 1 - text_share)
+            line_count = name.text.get_text().count("\n") + 1
+            row = 0
+            while any(taken_until.get(row + line, -np.inf) > left for line in range(line_count)):
+                row += 1
+            until = max(end, left + text_share + _GAP_POINTS / width_points)
+            taken_until |= dict.fromkeys(range(row, row + line_count), until)
+            points = self._base_points + 1.5 + _NAME_ROW_POINTS * row
+            name.mark.set(xdata=[start] if span.kind is SpanKind.LINE else [start, end], transform=_lift(top, points))
+            name.text.set(x=left, transform=_lift(top, points + 3.3))
+        return max(taken_until, default=-1) + 1
+
+    def fit(self) -> None:
+        """Place the names for the present view. If they need more rows, the legend makes way."""
+        added_rows = self.arrange(measure_width(self._top.axes)) - self.row_count
+        if added_rows > 0 and (legend := self._top.axes.get_legend()) is not None:
+            legend.borderaxespad += added_rows * _NAME_ROW_POINTS / LABEL_POINTS
+            self.row_count += added_rows
+
+
+def _draw_names(builder: FigureBuilder, spans: Sequence[Span]) -> None:
+    """Write each name above the top panel, over a bar as long as its span."""
     top = builder.panels[0]
-    factor = top.x_scale.factor
-    axis_start_s, axis_end_s = _get_range_s(top)
-    taken_until_s: list[float] = []
+    width_points = 72 * (builder.width_in - _MARGINS_IN)
+    names = []
     for span in sorted(spans, key=lambda span: span.start_s):
-        start_s = max(span.start_s, axis_start_s)
-        end_s = start_s if span.kind is SpanKind.LINE else min(span.end_s, axis_end_s)
-        label = _shorten(span.label, (axis_end_s - axis_start_s) / seconds_per_point)
-        text_s = seconds_per_point * measure_text(label, LABEL_POINTS)
-        left_s = min(start_s, axis_end_s - text_s)
-        row = next((row for row, until_s in enumerate(taken_until_s) if until_s <= left_s), len(taken_until_s))
-        taken_until_s[row : row + 1] = [max(end_s, left_s + text_s + seconds_per_point * _GAP_POINTS)]
-        points = builder.marks_points + 1.5 + _NAME_ROW_POINTS * row
-        mark: dict[str, Any] = {"color": FAULT_EDGE, "transform": _lift(top, points), "clip_on": False}
-        if span.kind is SpanKind.SHADED:
-            top.axes.plot([start_s / factor, end_s / factor], [1, 1], linewidth=1.5, solid_capstyle="projecting", **mark)
-        elif span.start_s >= axis_start_s:
-            top.axes.plot([start_s / factor], [1], marker="v", markersize=3, markeredgewidth=0, **mark)
-        is_at_end = left_s < start_s
-        top.axes.text(
-            (axis_end_s if is_at_end else start_s) / factor,
-            1,
-            label,
-            transform=_lift(top, points + 3.3),
-            horizontalalignment="right" if is_at_end else "left",
-            fontsize=LABEL_POINTS,
-            color=FAULT_EDGE,
+        style: dict[str, Any] = {"linewidth": 1.5, "solid_capstyle": "projecting"}
+        if span.kind is SpanKind.LINE:
+            style = {"marker": "v", "markersize": 3, "markeredgewidth": 0}
+        (mark,) = top.axes.plot([0], [1], color=FAULT_EDGE, transform=_lift(top, 0), clip_on=False, **style)
+        text = top.axes.text(
+            0, 1, wrap_text(span.label, width_points, LABEL_POINTS), fontsize=LABEL_POINTS, color=FAULT_EDGE
         )
-    builder.marks_points += _NAME_ROW_POINTS * len(taken_until_s)
+        top.fitter.steps.append(TextWrapper(text, top.axes).fit)
+        names.append(_Name(span=span, text=text, mark=mark))
+    rows = _NameRows(top, names, builder.marks_points)
+    rows.row_count = rows.arrange(width_points)
+    builder.marks_points += _NAME_ROW_POINTS * rows.row_count
+    top.fitter.steps.append(rows.fit)
 
 
 def _draw_markers(builder: FigureBuilder, label: str, times_s: Sequence[float], marker: str, colour: str) -> None:
@@ -252,15 +300,16 @@ def _draw_markers(builder: FigureBuilder, label: str, times_s: Sequence[float], 
     start_s, _ = _get_range_s(top)
     x = [time_s / top.x_scale.factor for time_s in times_s if time_s >= start_s]
     style: dict[str, Any] = {"color": colour, "linestyle": "none", "marker": marker}
-    top.axes.plot(
+    (markers,) = top.axes.plot(
         x,
         [1.0] * len(x),
         markersize=4 if marker == "|" else 3,
         markeredgewidth=0.4 if marker == "|" else 1.0,
-        transform=_lift(top, builder.marks_points + 3.0),
-        clip_on=False,
+        transform=_lift(top, builder.marks_points + 3.0, top.axes.get_xaxis_transform()),
         **style,
     )
+    # The markers stand above the panel, and end where its time axis ends.
+    markers.set_clip_box(TransformedBbox(Bbox.from_extents(-0.01, 0, 1.01, 10), top.axes.transAxes))
     builder.marks_points += _TICK_ROW_POINTS
     count = "" if len(x) == 1 else f" ({len(x):,} times)"
     builder.mark(label + count, Line2D([], [], markersize=4, **style))
@@ -272,7 +321,6 @@ def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) 
     The bars of a state in several variants stand below each other, with one label.
     """
     axes = panel.axes
-    factor = panel.x_scale.factor
     axis_start_s, axis_end_s = _get_range_s(panel)
     gap_s = seconds_per_point * _GAP_POINTS
     groups: dict[str, list[Span]] = {}
@@ -288,14 +336,11 @@ def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) 
         text_s = gap_s + seconds_per_point * measure_text(label, LABEL_POINTS)
         if row:
             axes.axhline(row - 0.5, color=_RULE_GREY, linewidth=0.4, zorder=1)
-        style: dict[str, Any] = {"fontsize": LABEL_POINTS, "verticalalignment": "center_baseline"}
-        if end_s.max() + gap_s + text_s <= axis_end_s:
-            axes.text((end_s.max() + 2 * gap_s) / factor, middle, label, **style)
-        elif start_s.min() - text_s >= axis_start_s:
-            axes.text((start_s.min() - gap_s) / factor, middle, label, horizontalalignment="right", **style)
-        else:
-            left_s = max(axis_start_s, min(start_s.min(), axis_end_s - text_s))
-            axes.text(left_s / factor, row, label, **style)
+        style: dict[str, Any] = {"fontsize": LABEL_POINTS, "verticalalignment": "center_baseline", "zorder": 5}
+        is_beside = end_s.max() + gap_s + text_s <= axis_end_s or start_s.min() - text_s >= axis_start_s
+        text = axes.text(0, middle if is_beside else row, label, transform=axes.get_yaxis_transform(), **style)
+        panel.fitter.steps.append(partial(_place_strip_label, panel, text, bars, is_beside=is_beside))
+        if not is_beside:
             row += _LABEL_ROWS
         for own_label, own in by_variant.items():
             _draw_bars(panel, own, row, numbers[own_label])
@@ -305,6 +350,19 @@ def _draw_strips(panel: Panel, spans: Sequence[Span], seconds_per_point: float) 
     axes.set(ylim=(row - 0.5, -0.6), yticks=[])
     axes.spines["left"].set_visible(False)
     axes.grid(visible=False)
+
+
+def _place_strip_label(panel: Panel, text: Text, bars: Sequence[Span], *, is_beside: bool) -> None:
+    """Put a label after or before its bars, or else where they start. It stays within the present time axis."""
+    width_points = measure_width(panel.axes)
+    start = _find_share(panel, min(bar.start_s for bar in bars))
+    end = _find_share(panel, max(bar.end_s for bar in bars))
+    text_share = measure_lines(text) / width_points
+    gap = _GAP_POINTS / width_points
+    beside = [left for left in (end + 2 * gap, start - gap - text_share) if is_beside and 0 <= left <= 1 - text_share]
+    text.set_x(beside[0] if beside else max(0.0, min(start, 1 - text_share)))
+    is_on_bars = is_beside and not beside
+    text.set_bbox({"facecolor": "white", "linewidth": 0, "pad": 1} if is_on_bars else None)
 
 
 def _draw_bars(panel: Panel, bars: Sequence[Span], row: float, number: int) -> None:

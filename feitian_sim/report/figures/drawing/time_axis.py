@@ -10,6 +10,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Effect, Timeline
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
+from feitian_sim.report.data.series import MIN_BAND_RUNS
 from feitian_sim.report.figures.drawing.builder import FigureBuilder, get_active_layout
 from feitian_sim.report.figures.drawing.spans import draw_spans, list_spans
 from feitian_sim.report.figures.drawing.style import paper_style
@@ -41,7 +42,8 @@ def format_runs(data: RunData) -> str:
     """Return the sentences of a caption that explain the line and the band of several runs; empty for one run."""
     if len(data.runs) < 2:
         return ""
-    return f" Median and range of {len(data.runs)} runs." + " Faults: run 0." * bool(data.timeline.triggers)
+    statistics = "Median and range" if len(data.runs) >= MIN_BAND_RUNS else "Median"
+    return f" {statistics} of {len(data.runs)} runs." + " Faults: run 0." * bool(data.timeline.triggers)
 
 
 def draw_timeline(builder: FigureBuilder, data: RunData, *, has_record: bool = True) -> None:
@@ -79,6 +81,9 @@ def draw_time_axis(
     with paper_style():
         for panel in builder.panels:
             panel.wrap_label()
+            if panel is not builder.panels[0] and not builder.figure.host:
+                # Only the last panel has numbers, so other limits must apply to all panels.
+                panel.axes.sharex(builder.panels[0].axes)
             panel.axes.set_xlim(start_s / panel.x_scale.factor, end_s / panel.x_scale.factor)
             panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=7, steps=[1, 2, 5, 10]))
             if panel is builder.panels[-1] or builder.figure.host:

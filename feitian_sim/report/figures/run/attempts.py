@@ -43,7 +43,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                 if count:
                     panel.axes.text(
                         start + count / 2, place, reason, ha="center", va="center", color="white", fontsize=LABEL_POINTS
-                    )
+                    ).set_clip_on(True)
             builder.note(panel, reason, Series(places, counted))
             left += counted
         panel.axes.set_yticks(places, kinds)

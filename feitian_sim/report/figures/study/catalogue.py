@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from itertools import combinations
 from pathlib import Path
 from typing import Any
 
@@ -85,10 +86,15 @@ def draw_study(kind: str, folder: Path, width_in: float | None = None) -> Galler
     """Draw every figure of a kind of study that has data."""
     variants = comparison.Compared(folder)
     drawn = {name: draw(variants, Layout(width_in)) for name, draw in FIGURES[kind].items()}
-    return Gallery(
-        tuple(_name_condition(figure, variants) for figure in drawn.values() if isinstance(figure, Drawing)),
-        {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
-    )
+    drawings = tuple(_name_condition(figure, variants) for figure in drawn.values() if isinstance(figure, Drawing))
+    omitted = {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)}
+    return Gallery(drawings, omitted, _find_repeated(drawings))
+
+
+def _find_repeated(drawings: Sequence[Drawing]) -> dict[str, str]:
+    """Return the figures over time whose panels are all in an earlier figure, each with the name of that figure."""
+    labels = {each.name: {panel.label for panel in each.time_plot.panels} for each in drawings if each.time_plot}
+    return {later: earlier for earlier, later in combinations(labels, 2) if labels[later] <= labels[earlier]}
 
 
 class StudyPlots(Plotter):

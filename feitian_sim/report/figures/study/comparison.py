@@ -20,7 +20,7 @@ from feitian_sim.experiments.studies.study import Point, is_condition_axis
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series
+from feitian_sim.report.data.series import MIN_BAND_RUNS, Floats, Series
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import (
@@ -34,6 +34,7 @@ from feitian_sim.report.figures.drawing.units import Scale, scale_of
 from feitian_sim.report.figures.run import detection
 
 Part = Mapping[str, Any]
+PARTIAL_FOOTNOTE = "* mean of only the runs that have a value"
 _PANELS = 4
 #: Its product with the chance of a loss is the same under every placement, so a plot of the two shows nothing.
 _BURST_SIZE = "pangu.burst_incident_chunks"
@@ -141,13 +142,13 @@ class Compared(Variants):
         return next((row for row in self.document["metrics"] if row["name"] == metric), None)
 
     def values(self, metric: str) -> dict[str, tuple[float, float, float]]:
-        """Return a metric's mean and interval limits by variant. A missing upper limit is set to the mean."""
+        """Return a metric's mean and interval limits by variant. A limit that is not drawn is set to the mean."""
         row = self.row(metric)
         found = {}
         labels = self.labels if self.conditions else None
         for label, cell in (row or {"variants": {}})["variants"].items():
             if cell["value"] is not None and (labels is None or label in labels):
-                low, high = cell["interval"] or (cell["value"], cell["value"])
+                low, high = (cell["runs"] >= MIN_BAND_RUNS and cell["interval"]) or (cell["value"], cell["value"])
                 found[label] = (cell["value"], low, cell["value"] if high is None else high)
         return found
 
@@ -155,6 +156,11 @@ class Compared(Variants):
         """Whether a variant's mean for ``metric`` is only a lower bound on the true value."""
         row = self.row(metric)
         return bool(row and row["variants"][label]["at_least"])
+
+    def is_partial(self, metric: str, label: str) -> bool:
+        """Whether only some runs of a variant have a value of ``metric``."""
+        row = self.row(metric)
+        return bool(row and row["variants"][label]["runs"] < self.document["run_counts"][label])
 
 
 class _Variant(RunData):
@@ -186,7 +192,7 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
             _draw_pair(builder, compared, across, up)
         while builder.has_room:
             builder.leave_empty()
-    caption = "Each variant at its mean over runs, with 95 % intervals."
+    caption = "Each point is a variant." + compared.describe_runs()
     return builder.finish("pareto", "Metrics against each other", caption)
 
 
@@ -212,6 +218,8 @@ def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Par
         x, y = np.array(xs[label]) / x_scale.factor, np.array(ys[label]) / y_scale.factor
         is_bound = any(compared.is_at_least(row["name"], label) for row in (across, up))
         _point(panel, x, y, compared.style_of(label), is_bound)
+        if any(compared.is_partial(row["name"], label) for row in (across, up)):
+            panel.add_footnote(PARTIAL_FOOTNOTE, x[0], y[0])
         builder.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
     panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)

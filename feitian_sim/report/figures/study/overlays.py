@@ -100,7 +100,7 @@ def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
 
 
 def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
-    """Fit an axis to the lines. Bands are cut off: those of a few runs can be many times as wide."""
+    """Fit an axis to the lines. Bands are cut off: they can be many times as wide."""
     values = values_s[values_s > 0] / (panel.x_scale if which == "x" else panel.y_scale).factor
     if len(values) and values.max() > LOG_RANGE * values.min():
         panel.set_logarithmic(which, values.min() / 1.3, values.max() * 1.3)

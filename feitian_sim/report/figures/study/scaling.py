@@ -12,11 +12,12 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
-from matplotlib.ticker import FixedLocator, NullLocator
+from matplotlib.ticker import NullLocator
 
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report.data.series import Floats, Series
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
+from feitian_sim.report.figures.drawing.edits import DecadeLocator, PointLocator
 from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
     BLUE,
@@ -97,7 +98,7 @@ def _efficiency(builder: FigureBuilder, shown: Mapping[str, Series]) -> None:
 
 def _servers_axis(panel: Panel, servers: Floats) -> None:
     panel.axes.set_xscale("log")
-    panel.axes.xaxis.set_major_locator(FixedLocator(servers.tolist()))
+    panel.axes.xaxis.set_major_locator(PointLocator(servers.tolist(), panel.axes.get_xlim(), DecadeLocator()))
     panel.axes.xaxis.set_minor_locator(NullLocator())
     panel.axes.xaxis.set_major_formatter(PLAIN)
 

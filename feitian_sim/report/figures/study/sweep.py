@@ -1,34 +1,33 @@
-"""Figure ``sweep``, the main figure of a sweep or a comparison: the values of its table, a panel for each.
+"""Figure ``sweep``, the main figure of a sweep or a comparison: values of its table, a panel for each.
 
-The values are those of the scenario's ``show``, or else all rows of the table. A value that does not vary has no panel,
-nor has a total time that repeats the summary. They are lines over a key whose values are numbers, and otherwise a bar for
-each variant.
+The values are those of the scenario's ``show`` that vary. Without ``show``, they are the rows of the Summary that vary,
+and the failures, the rate and the p99 of each workload. They are lines over a key whose values are numbers, and otherwise
+a bar for each variant.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import ceil, isqrt
 from pathlib import Path
 from textwrap import fill
 
 import numpy as np
-from matplotlib.axis import Axis
 from matplotlib.colors import to_rgba
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
-from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator, NullFormatter, NullLocator
+from matplotlib.ticker import Formatter, MaxNLocator, NullFormatter, NullLocator
 
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
-from feitian_sim.kernel.measures.metric import AtLeast, without_kind
+from feitian_sim.kernel.measures.metric import AtLeast, kind_of, without_kind
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_row
 from feitian_sim.report.data.run_data import read_document
-from feitian_sim.report.data.series import Series
+from feitian_sim.report.data.series import MIN_BAND_RUNS, Series
 from feitian_sim.report.data.variant_table import (
     VariantRow,
     VariantValue,
@@ -38,6 +37,7 @@ from feitian_sim.report.data.variant_table import (
 )
 from feitian_sim.report.data.variants import SweepAxis
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
+from feitian_sim.report.figures.drawing.edits import DecadeLocator, PointLocator, TextWrapper
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
     COLUMN_IN,
@@ -48,15 +48,23 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.units import Scale, scale_of
-from feitian_sim.report.figures.study.comparison import Compared
+from feitian_sim.report.figures.study.comparison import PARTIAL_FOOTNOTE, Compared
 from feitian_sim.report.figures.study.scaling import SIZE_KEYS, count_servers, read_cluster
+from feitian_sim.runtime.workload_metrics import FAILED, LATENCY, RATE, REQUESTS, UNANSWERED, format_name
 
 #: An axis is logarithmic when its largest number is at least this multiple of the smallest.
 _DECADES = 50
 _MAX_BARS = 60
 #: On an axis from zero, values that differ by a smaller share of the largest are a flat line.
 _VISIBLE_SHARE = 0.03
-#: Intervals of a few runs can be many times as large as the means. A y axis ends at this multiple of the largest mean.
+#: The p99 of fewer requests is their maximum.
+_MIN_P99_REQUESTS = 100
+_FEW_REQUESTS_FOOTNOTE = f"\N{DAGGER} fewer than {_MIN_P99_REQUESTS} requests in a run"
+#: Two rows are one quantity if they differ by less than this share in every variant.
+_SAME_SHARE = 0.01
+#: The labels of a workload's rows that make no sense outside the table.
+_WORKLOAD_LABELS = {FAILED.id: "failed requests", UNANSWERED.id: "unanswered requests", RATE.id: "throughput (req/s)"}
+#: Intervals can be many times as large as the means. A y axis ends at this multiple of the largest mean.
 _INTERVAL_ROOM = 2.0
 #: The width of a character of a title and of a name, and the height of a line of text, in inches.
 _TITLE_CHARACTER_IN, _NAME_CHARACTER_IN, _TEXT_LINE_IN = 0.07, 0.058, 0.125
@@ -81,6 +89,8 @@ class _Values:
     label: str
     scale: Scale
     by_point: Mapping[Point, VariantValue]
+    #: The footnotes of the values that rest on less than the others.
+    footnotes: Mapping[Point, Sequence[str]]
 
     @property
     def label_with_unit(self) -> str:
@@ -109,29 +119,32 @@ class _Grid:
 
 
 def draw(study: Compared, layout: Layout) -> Drawing | Omitted:
-    """Draw the values that differ between the variants of a sweep or a comparison."""
+    """Draw the main values of the variants of a sweep or a comparison."""
     points = [point for point in study.points if study.chosen_condition in (None, point.condition)]
-    rows, is_chosen = _read_rows(study, points)
-    if not is_chosen:
-        rows = _drop_repeated_durations(rows)
-    panels = _collect_values(study, points, rows, min_share=0.0 if is_chosen else _VISIBLE_SHARE)
-    if not panels:
-        return Omitted("no value of show, or of the table, differs between the variants")
-    chosen = [panels[name] for name in layout.select(list(panels))]
+    rows, has_show = _read_rows(study, points)
+    if layout.panels:
+        drawn = [row for row in rows if any(row.values)]
+        caption = "The chosen values."
+    elif has_show:
+        drawn = [row for row in rows if _varies(study, points, row, min_share=0.0)]
+        caption = "The values that the scenario's show names, if they differ."
+    else:
+        drawn = _choose_rows(study, points, rows)
+        caption = f"Summary values that differ by {100 * _VISIBLE_SHARE:g} % or more, and each workload's results."
+    if not drawn:
+        return Omitted("no value of show, or of the Summary, differs between the variants")
+    panels = _collect_values(points, rows, layout.select([row.definition.name for row in drawn]))
     axes = _choose_axes(study)
     if not axes and len(points) > _MAX_BARS:
         return Omitted(f"{len(points)} variants are too many bars: vary one key with numbers, and at most one other")
     with paper_style():
-        builder = _draw_lines(study, layout, chosen, *axes) if axes else _draw_bars(study, layout, chosen, points)
+        builder = _draw_lines(study, layout, panels, *axes) if axes else _draw_bars(study, layout, panels, points)
         while builder.has_room:
             builder.leave_empty()
-        if any(value.interval for values in chosen for value in values.by_point.values()):
+        if any(value.interval for values in panels for value in values.by_point.values()):
             marker = "|" if axes else "_"
             builder.mark("95 % interval", Line2D([], [], color=MARK_GREY, linestyle="none", marker=marker, markersize=8))
     keys = " and ".join(axis.name for axis in axes) or study.format_keys() or "variant"
-    caption = f"The values of the table that differ by at least {100 * _VISIBLE_SHARE:g} %."
-    if is_chosen:
-        caption = "The values that the scenario's show names, if they differ."
     return builder.finish("sweep", f"Results by {keys}", caption + study.describe_runs())
 
 
@@ -148,47 +161,90 @@ def _read_rows(study: Compared, points: Sequence[Point]) -> tuple[list[VariantRo
     return read_sweep_rows(summary, list_definitions(summary, expected)), bool(summary["show"])
 
 
-def _drop_repeated_durations(rows: Sequence[VariantRow]) -> list[VariantRow]:
-    """Return the rows without the total times of the timeline that read the same as a row of the summary."""
+def _choose_rows(study: Compared, points: Sequence[Point], rows: Sequence[VariantRow]) -> list[VariantRow]:
+    """Return the rows of the Summary that vary, and then the failures, the rate and the p99 of each workload."""
+    by_name = {row.definition.name: row for row in rows if any(row.values)}
+    workloads = [kind_of(name) for name in by_name if without_kind(name) == REQUESTS.id] if len(points) > 1 else []
+    of_workloads = []
+    for workload in filter(None, workloads):
+        counts = [value.mean for value in by_name[format_name(REQUESTS, workload)].values if value]
+        statistic = "p99" if max(counts) >= _MIN_P99_REQUESTS else "max"
+        names = [format_name(metric, workload) for metric in (FAILED, UNANSWERED, RATE)]
+        of_workloads += [by_name[name] for name in (*names, format_name(LATENCY, workload, statistic)) if name in by_name]
+    of_summary = [
+        row
+        for row in rows
+        # A value that only an expectation names has no group.
+        if row.definition.is_summary
+        and row.definition.group
+        and _varies(study, points, row, min_share=_VISIBLE_SHARE)
+        and not any(_is_same_quantity(row, other) for other in of_workloads)
+    ]
+    return [*of_summary, *of_workloads]
 
-    def format_means(row: VariantRow) -> list[str]:
-        return format_row([value.mean if value else None for value in row.values], row.unit)
 
-    summarised = [format_means(row) for row in rows if row.definition.is_summary and row.unit == "s"]
-    return [row for row in rows if row.definition.group != TIMELINE_TITLE or format_means(row) not in summarised]
+def _is_same_quantity(row: VariantRow, other: VariantRow) -> bool:
+    """Whether two rows are the same durations, or the same rates, of which one may count bytes and the other requests."""
+    means, other_means = (np.array([value.mean if value else np.nan for value in each.values]) for each in (row, other))
+    if {row.unit, other.unit} == {"B/s", "1/s"} and np.nansum(other_means):
+        other_means = other_means * np.nansum(means) / np.nansum(other_means)
+    elif not row.unit or row.unit != other.unit:
+        return False
+    return np.allclose(means, other_means, rtol=_SAME_SHARE, atol=0, equal_nan=True)
 
 
-def _collect_values(
-    study: Compared, points: Sequence[Point], rows: Sequence[VariantRow], *, min_share: float
-) -> dict[str, _Values]:
-    """Return the values that vary, by name. Those of one quantity have one unit."""
-    varying = []
+def _varies(study: Compared, points: Sequence[Point], row: VariantRow, *, min_share: float) -> bool:
+    """Whether, under one condition, the numbers of a row differ by ``min_share``, or only some variants have one."""
+    by_condition: dict[str, list[VariantValue | None]] = {}
+    for point, value in zip(points, row.values, strict=True):
+        by_condition.setdefault(point.condition if study.conditions else "", []).append(value)
+    for values in by_condition.values():
+        means = [float(value.mean) for value in values if value]
+        if any(means) and len(means) < len(values):
+            return True
+        if len(set(format_row(means, row.unit))) > 1 and np.ptp(means) >= min_share * np.abs(means).max():
+            return True
+    return False
+
+
+def _collect_values(points: Sequence[Point], rows: Sequence[VariantRow], names: Sequence[str]) -> list[_Values]:
+    """Return the panels with these names. Those of one quantity have one unit."""
+    by_name = {row.definition.name: row for row in rows}
     largest: dict[str, float] = {}
-    for row in rows:
-        by_point = {point: value for point, value in zip(points, row.values, strict=True) if value}
-        if _varies(study, by_point, row.unit, min_share):
-            varying.append((row, by_point))
-            quantity = _name_quantity(row)
-            largest[quantity] = max(largest.get(quantity, 0.0), *(abs(value.mean) for value in by_point.values()))
-    return {
-        row.definition.name: _Values(
-            name=row.definition.name,
-            label=_format_label(row),
-            scale=scale_of(row.unit, largest[_name_quantity(row)]),
-            by_point=by_point,
+    for name in names:
+        quantity = _name_quantity(by_name[name])
+        means = [abs(value.mean) for value in by_name[name].values if value]
+        largest[quantity] = max(largest.get(quantity, 0.0), *means)
+    panels = []
+    for name in names:
+        row = by_name[name]
+        panels.append(
+            _Values(
+                name=name,
+                label=_format_label(row),
+                scale=scale_of(row.unit, largest[_name_quantity(row)]),
+                by_point={
+                    point: value if value.run_count >= MIN_BAND_RUNS else replace(value, interval=None)
+                    for point, value in zip(points, row.values, strict=True)
+                    if value
+                },
+                footnotes={point: _list_footnotes(row, index, by_name) for index, point in enumerate(points)},
+            )
         )
-        for row, by_point in varying
-    }
+    return panels
 
 
-def _varies(study: Compared, by_point: Mapping[Point, VariantValue], unit: str, min_share: float) -> bool:
-    """Whether the table shows different numbers under the same condition, which differ by at least ``min_share``."""
-    means: dict[str, list[float]] = {}
-    for point, value in by_point.items():
-        means.setdefault(point.condition if study.conditions else "", []).append(float(value.mean))
-    return any(
-        len(set(format_row(own, unit))) > 1 and np.ptp(own) >= min_share * np.abs(own).max() for own in means.values()
-    )
+def _list_footnotes(row: VariantRow, index: int, by_name: Mapping[str, VariantRow]) -> list[str]:
+    """Return the footnotes of the value of one variant."""
+    value = row.values[index]
+    footnotes = [PARTIAL_FOOTNOTE] if value and value.coverage else []
+    workload = kind_of(row.definition.name)
+    if value and workload and row.definition.name == format_name(LATENCY, workload, "p99"):
+        requests = by_name.get(format_name(REQUESTS, workload))
+        count = requests.values[index] if requests else None
+        if count and count.mean < _MIN_P99_REQUESTS:
+            footnotes.append(_FEW_REQUESTS_FOOTNOTE)
+    return footnotes
 
 
 def _name_quantity(row: VariantRow) -> str:
@@ -204,7 +260,8 @@ def _format_label(row: VariantRow) -> str:
         return capitalize(row.title)
     if definition.group in (TIMELINE_TITLE, REQUESTED_TITLE):
         return definition.label
-    return f"{definition.group.partition(' (')[0]}: {definition.label}"
+    label = _WORKLOAD_LABELS.get(without_kind(definition.name), definition.label)
+    return f"{definition.group.partition(' (')[0]}: {label}"
 
 
 def _choose_axes(study: Compared) -> tuple[SweepAxis, ...]:
@@ -251,14 +308,16 @@ def _add_panel(builder: FigureBuilder, grid: _Grid, values: _Values, x_scale: Sc
     """Return the next panel, and the label of its axis of values."""
     panel = builder.panel(values.name, x_scale, values.scale, "")
     title = grid.titles[values.name]
-    panel.axes.set_title(title, pad=4)
+    panel.fitter.steps.append(TextWrapper(panel.axes.set_title(title, pad=4), panel.axes).fit)
     return panel, "" if title else values.label_with_unit
 
 
-def _format_ticks(axis: Axis) -> None:
-    """Write 1,500 on the ticks, or 15k on an axis that reaches ten thousand."""
-    is_large = np.abs(axis.get_view_interval()).max() >= 1e4
-    axis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value) if is_large else f"{value:,g}"))
+class _NumberFormatter(Formatter):
+    """Writes 1,500 on the ticks, or 15k on an axis that reaches ten thousand."""
+
+    def __call__(self, x: float, pos: int | None = None) -> str:
+        assert self.axis is not None
+        return short_count(x) if np.abs(self.axis.get_view_interval()).max() >= 1e4 else f"{x:,g}"
 
 
 def _create_series(places: Sequence[float], values: Sequence[VariantValue]) -> Series:
@@ -271,11 +330,12 @@ def _create_series(places: Sequence[float], values: Sequence[VariantValue]) -> S
 
 
 def _find_limits(values: _Values) -> tuple[float, float]:
-    """Return the range of the means and their intervals in the unit of the axis. It includes zero."""
+    """Return the range of the means and their intervals in the unit of the axis. It includes zero, and is never empty."""
     means = [float(value.mean) for value in values.by_point.values()]
     ends = [end for value in values.by_point.values() for end in value.interval or ()]
     low = 0.0 if min(means) >= 0 else min(*means, *ends)
-    return low / values.scale.factor, max(0.0, *means, *ends) / values.scale.factor
+    high = max(0.0, *means, *ends)
+    return low / values.scale.factor, high / values.scale.factor if high > low else 1.0
 
 
 # Lines over a key
@@ -308,6 +368,10 @@ def _draw_lines(
             if other:
                 builder.mark(name, line)
             panel.mark_bounds(line, np.array([isinstance(by_place[place].mean, AtLeast) for place in places]))
+        for point, value in values.by_point.items():
+            x = across.numbers[dict(point.values)[across.key]] / across.scale.factor
+            for footnote in values.footnotes[point]:
+                panel.add_footnote(footnote, x, value.mean / values.scale.factor)
         # All panels share one legend.
         panel.entries.clear()
         _set_x_axis(panel, across, grid.width_in / grid.columns)
@@ -334,10 +398,16 @@ def _count_servers_per_unit(folder: Path, key: str, swept_keys: Sequence[str]) -
 
 def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
     """Repeat the ticks of the x axis along the top, as numbers of servers."""
-    top = panel.axes.secondary_xaxis("top")
-    top.xaxis.set_major_locator(FixedLocator(panel.axes.get_xticks().tolist()))
+    axes = panel.axes
+    top = axes.secondary_xaxis(
+        "top", functions=(lambda units: np.multiply(units, servers_per_unit), lambda x: np.divide(x, servers_per_unit))
+    )
+    ticks = (servers_per_unit * axes.get_xticks()).tolist()
+    left, right = (servers_per_unit * limit for limit in axes.get_xlim())
+    otherwise = DecadeLocator() if axes.get_xscale() == "log" else MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=True)
+    top.xaxis.set_major_locator(PointLocator(ticks, (left, right), otherwise))
     top.xaxis.set_minor_locator(NullLocator())
-    top.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{servers_per_unit * value:,g}"))
+    top.xaxis.set_major_formatter(_NumberFormatter())
     top.set_xlabel("servers")
 
 
@@ -354,9 +424,9 @@ def _set_x_axis(panel: Panel, across: SweepAxis, width_in: float) -> None:
         axis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not across.scale.unit))
         ticks = places = np.union1d(numbers, [0.0])
     if width_in * np.diff(places).min() >= _TICK_IN * np.ptp(places):
-        axis.set_major_locator(FixedLocator(ticks.tolist()))
+        axis.set_major_locator(PointLocator(ticks.tolist(), panel.axes.get_xlim(), axis.get_major_locator()))
         axis.set_minor_locator(NullLocator())
-    _format_ticks(axis)
+    axis.set_major_formatter(_NumberFormatter())
     panel.axes.set_xlabel(f"{across.name} ({across.scale.unit})" if across.scale.unit else across.name)
 
 
@@ -364,12 +434,12 @@ def _set_y_axis(panel: Panel, values: _Values) -> None:
     """Set the y axis, from zero or logarithmic."""
     means = [float(value.mean) / values.scale.factor for value in values.by_point.values()]
     low, high = _find_limits(values)
-    high = min(high, _INTERVAL_ROOM * max(map(abs, means)))
+    high = min(high, _INTERVAL_ROOM * max(map(abs, means)) or high)
     if _spans_decades(means):
         panel.set_logarithmic("y", min(means) / 1.5, high * 1.5)
     else:
         panel.axes.set_ylim(1.1 * low, 1.1 * high)
-    _format_ticks(panel.axes.yaxis)
+    panel.axes.yaxis.set_major_formatter(_NumberFormatter())
     panel.axes.yaxis.set_minor_formatter(NullFormatter())
 
 
@@ -417,7 +487,7 @@ def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], point
     for index, values in enumerate(panels):
         panel, label = _add_panel(builder, grid, values, Scale(1.0, ""))
         for number, (point, place) in enumerate(places.items()):
-            _draw_bar(panel, values.by_point.get(point), place, colours[point])
+            _draw_bar(panel, values.by_point.get(point), place, colours[point], values.footnotes[point])
             if point in values.by_point:
                 builder.note(panel, point.label, _create_series([number], [values.by_point[point]]))
         low, high = _find_limits(values)
@@ -431,14 +501,14 @@ def _draw_bars(study: Compared, layout: Layout, panels: Sequence[_Values], point
         panel.axes.set_xlabel(fill(label, max(10, int((grid.width_in - names_in) / _TITLE_CHARACTER_IN))))
         panel.axes.set_ylabel(fill(keys, max(10, int(-bottom * line_in / _NAME_CHARACTER_IN))) if has_names else "")
         panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=not values.scale.unit))
-        _format_ticks(panel.axes.xaxis)
+        panel.axes.xaxis.set_major_formatter(_NumberFormatter())
         panel.axes.tick_params(axis="y", length=0)
         panel.axes.grid(visible=False)
     return builder
 
 
-def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: str) -> None:
-    """Draw a bar with its interval and its number. The bar of a lower bound is hollow."""
+def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: str, footnotes: Sequence[str]) -> None:
+    """Draw a bar with its interval and its number. It is hollow if it is a lower bound, and hatched with a footnote."""
     text = "no value"
     end = 0.0
     if value is not None:
@@ -446,7 +516,9 @@ def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: st
         mean = float(value.mean) / factor
         is_bound = isinstance(value.mean, AtLeast)
         face = "white" if is_bound else to_rgba(colour, _BAR_ALPHA)
-        panel.axes.barh(place, mean, 0.75, facecolor=face, edgecolor=colour, linewidth=0.7)
+        panel.axes.barh(
+            place, mean, 0.75, facecolor=face, edgecolor=colour, linewidth=0.7, hatch="/////" if footnotes else None
+        )
         if is_bound:
             panel.builder.mark("hollow: lower bound", Patch(facecolor="white", edgecolor=MARK_GREY, linewidth=0.7))
         low, high = np.array(value.interval or (value.mean, value.mean)) / factor
@@ -455,6 +527,9 @@ def _draw_bar(panel: Panel, value: VariantValue | None, place: float, colour: st
         number = float(f"{mean:.3g}") if abs(mean) < 100 else round(mean)
         text = f"{number:,g}" if abs(number) < 1e6 else short_count(float(f"{mean:.3g}"))
         text = f"> {text}" if is_bound else text
+        for footnote in footnotes:
+            text += footnote[0]
+            panel.builder.mark_footnote(footnote)
         end = max(0.0, mean, high)
     if panel.y_scale.unit == "%" and value is not None and value.mean <= 1:
         end = min(end, 100)
