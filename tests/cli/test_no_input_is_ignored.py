@@ -202,7 +202,8 @@ def test_labels_are_no_formulas_but_powers_of_ten_are(has_host):
     powers = panel.axes.get_yticklabels()
     assert powers
     assert all(label.get_parse_math() and "10^" in label.get_text() for label in powers)
-    assert not any(label.get_parse_math() for label in (panel.axes.yaxis.label, *panel.axes.get_xticklabels()))
+    for label in (panel.axes.yaxis.label, panel.axes.get_xticklabels()[0]):
+        assert label._preprocess_math(label.get_text()) == (DOLLARS, False)
 
 
 def test_a_table_shows_markup_as_it_is_written(capsys):

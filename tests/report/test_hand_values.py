@@ -151,9 +151,9 @@ def test_the_recovery_of_a_sweep_has_the_repair_of_each_variant(tmp_path) -> Non
 
 
 def test_the_band_of_several_runs_is_the_interval_of_their_mean() -> None:
-    """The standard deviation of 9, 10 and 11 is 1, and Student's t for two degrees of freedom is 4.303."""
-    series = mean_over_runs(np.zeros(1), [np.array([value]) for value in (9.0, 10.0, 11.0)])
-    half = 4.303 / 3**0.5
+    """The standard deviation of 9, 9, 10, 11 and 11 is 1, and Student's t for four degrees of freedom is 2.776."""
+    series = mean_over_runs(np.zeros(1), [np.array([value]) for value in (9.0, 9.0, 10.0, 11.0, 11.0)])
+    half = 2.776 / 5**0.5
     assert np.concatenate([series.low, series.y, series.high]) == pytest.approx([10 - half, 10, 10 + half], rel=0.001)
 
 

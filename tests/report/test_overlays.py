@@ -44,7 +44,7 @@ QUEUE = {
 def swept(tmp_path_factory: pytest.TempPathFactory):
     rates = {"load[0].arrival.rate": ["600/m", "40/s"]}
     return feitian_sim.load(
-        feitian_sim.sweep(QUEUE, rates, runs=3, output=tmp_path_factory.mktemp("q")).attrs["directory"]
+        feitian_sim.sweep(QUEUE, rates, runs=5, output=tmp_path_factory.mktemp("q")).attrs["directory"]
     )
 
 
@@ -131,9 +131,10 @@ def test_the_report_has_the_figures_and_the_reasons(swept, capsys):
     assert "latency-cdf.pdf" in capsys.readouterr().out
     page = (swept.directory / "report.html").read_text()
     names = re.findall(r'<figure id="figure-([\w-]+)"', page)
-    assert names == ["sweep", "recovery", "throughput", "latency", "latency-throughput", "latency-cdf", "latency-tail"]
+    assert names == ["sweep", "recovery", "latency", "latency-throughput", "latency-cdf", "latency-tail"]
     assert "recovery-curves (nothing was repaired)" in page
-    for name in names:
+    assert "figures/throughput.svg" in page
+    for name in (*names, "throughput"):
         assert b"/MediaBox [ 0 0 216 " in (swept.directory / "figures" / f"{name}.pdf").read_bytes()
 
 
@@ -147,16 +148,18 @@ def test_a_sweep_of_words_draws_bars(tmp_path: Path):
 
 
 def test_a_band_is_students_interval():
-    series = average_steps([Series(np.array([0.0, 1.0]), np.full(2, value)) for value in (9.0, 10.0, 11.0)])
-    # t(0.975, 2) = 4.303, and the standard error is 1 / sqrt(3).
-    assert [series.low[0], series.y[0], series.high[0]] == pytest.approx([7.516, 10, 12.484], abs=1e-3)
+    series = average_steps([Series(np.array([0.0, 1.0]), np.full(2, value)) for value in (9.0, 9.0, 10.0, 11.0, 11.0)])
+    # t(0.975, 4) = 2.776, and the standard error is 1 / sqrt(5).
+    assert [series.low[0], series.y[0], series.high[0]] == pytest.approx([8.758, 10, 11.242], abs=1e-3)
 
 
 def test_a_mean_of_percentiles_leaves_out_the_runs_that_were_idle():
     x = np.array([1.0, 3.0])
-    series = average_windows([Series(x, np.array(y)) for y in ([9.0, np.nan], [10.0, 4.0], [11.0, 6.0])])
-    # t(0.975, 1) = 12.706, and the standard error is 1.
-    assert [*series.y, *series.high] == pytest.approx([10, 5, 12.484, 17.706], abs=1e-3)
+    series = average_windows(
+        [Series(x, np.array(y)) for y in ([9.0, np.nan], [9.0, 4.0], [10.0, 4.0], [11.0, 6.0], [11.0, 6.0])]
+    )
+    # The second mean is of four runs, so it has no interval.
+    assert [*series.y, *series.high] == pytest.approx([10, 5, 11.242, np.nan], abs=1e-3, nan_ok=True)
 
 
 def test_a_cdf_ends_below_the_failed_share():
@@ -192,11 +195,18 @@ def test_metrics_are_paired_in_the_order_of_the_table_if_they_differ(tmp_path: P
         {
             "name": name,
             "better": "lower",
-            "variants": {"a": {"value": 1, "interval": None}, "b": {"value": value, "interval": None}},
+            "variants": {"a": {"value": 1, "runs": 1}, "b": {"value": value, "runs": 1}},
         }
-        for name, value in (("time", 2), ("equal", 1), ("cost", 3), ("odd", 4))
+        for name, value in (("time", 2), ("not named", 5), ("equal", 1), ("cost", 3), ("odd", 4))
     ]
     (tmp_path / "comparison.json").write_text(
-        json.dumps({"selected": [], "goals": [row["name"] for row in rows], "metrics": rows})
+        json.dumps(
+            {
+                "selected": [],
+                "goals": [row["name"] for row in rows],
+                "show": ["cost", "equal", "time", "odd"],
+                "metrics": rows,
+            }
+        )
     )
-    assert list_metric_pairs(Compared(tmp_path)) == [(rows[2], rows[0])]
+    assert list_metric_pairs(Compared(tmp_path)) == [(rows[3], rows[0])]

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.data.series import counts, edges, held, over_runs, peaks, thinned, window_percentiles
+from feitian_sim.report.data.series import (
+    counts,
+    edges,
+    held,
+    mean_over_runs,
+    over_runs,
+    peaks,
+    thinned,
+    window_percentiles,
+)
 from feitian_sim.report.figures.drawing.units import amount, latency, rate, round_window_s, run_time, scale_of
 
 
@@ -30,15 +39,18 @@ def test_a_value_is_held_until_the_next_is_known() -> None:
 
 
 def test_several_runs_become_a_median_and_a_band() -> None:
-    series = over_runs(np.zeros(2), [np.array([1.0, np.nan]), np.array([5.0, np.nan]), np.array([2.0, np.nan])])
+    series = over_runs(np.zeros(2), [np.array([value, np.nan]) for value in (1.0, 5.0, 2.0, 2.0, 3.0)])
     assert series.low is not None
     assert series.high is not None
     assert (series.y[0], series.low[0], series.high[0]) == (2.0, 1.0, 5.0)
     assert np.isnan(series.y[1])
 
 
-def test_one_run_has_no_band() -> None:
-    assert over_runs(np.zeros(1), [np.ones(1)]).low is None
+def test_fewer_than_five_runs_have_no_band() -> None:
+    for count in range(1, 5):
+        runs = [np.full(1, float(number)) for number in range(count)]
+        assert over_runs(np.zeros(1), runs).low is None
+        assert mean_over_runs(np.zeros(1), runs).low is None
 
 
 def test_a_peak_between_two_samples_is_seen() -> None:

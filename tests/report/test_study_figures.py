@@ -5,12 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 from matplotlib.text import Text
 
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.build import build_report
+from feitian_sim.report.data.series import held
 from feitian_sim.report.figures.drawing.builder import Drawing
 from feitian_sim.report.figures.drawing.time_plot import SpanKind
 from feitian_sim.report.figures.drawing.units import share_scale
@@ -46,6 +48,10 @@ def list_texts(drawing: Drawing) -> list[str]:
     return [" ".join(text.get_text().split()) for text in drawing.findobj(Text)]
 
 
+def list_panels(drawing: Drawing) -> list[str]:
+    return list(dict.fromkeys(row[0] for row in drawing.rows))
+
+
 def list_cut_texts(drawing: Drawing) -> list[str]:
     """Return the titles and names that leave the figure, and the titles that touch another."""
     titles = [text for axes in drawing.axes for text in (*axes.texts, axes._left_title) if text.get_text()]
@@ -59,30 +65,79 @@ def list_cut_texts(drawing: Drawing) -> list[str]:
 
 
 @pytest.mark.slow
-def test_only_values_that_vary_have_a_panel_and_latencies_share_a_unit(tmp_path: Path):
-    """Arrivals do not depend on the service time, and no request fails."""
-    results = sweep(QUEUE | {"sweep": {MEAN: ["100us", "200us", "4ms"]}}, tmp_path)
+def test_the_main_figure_has_the_summary_that_varies_and_the_workloads_results(tmp_path: Path):
+    """Arrivals do not depend on the service time, and no request fails. A run has about 160 requests."""
+    results = sweep(QUEUE | {"duration": "20s", "sweep": {MEAN: ["100us", "200us", "4ms"]}}, tmp_path)
     drawing = results.plot()
-    panels = {row[0] for row in drawing.rows if row[0].startswith("workloads.latency_s")}
-    assert panels == {f"workloads.latency_s[users].{name}" for name in ("p50", "p99", "max")}
-    assert "Workload users: p50 latency (ms)" in list_texts(drawing)
+    assert list_panels(drawing) == [
+        "workloads.request_wait_s.mean",
+        f"{RESPONSE}.mean",
+        "workloads.failed_count[users]",
+        "workloads.requests_per_s[users]",
+        "workloads.latency_s[users].p99",
+    ]
+    assert "Workload users: p99 latency (ms)" in list_texts(drawing)
     assert {axes.get_xlim()[0] for axes in drawing.axes if axes.lines} == {0}
     assert {axes.get_ylim()[0] for axes in drawing.axes if axes.get_yscale() == "linear"} == {0}
 
 
 @pytest.mark.slow
-def test_the_time_degraded_has_one_panel(tmp_path: Path):
+def test_two_runs_have_no_bands_and_no_quantity_is_shown_twice(tmp_path: Path):
     scenario = {
         "name": "repair",
-        "duration": "40s",
+        "duration": "30s",
+        "runs": 2,
         "cluster": {"racks": 4, "machines_per_rack": 1, "machine": {"disks": 1}},
-        "pangu": {"heartbeat": {"timeout": "10s"}, "repair": {"delay": "0s"}, "dataset": {"bytes": "256MiB"}},
+        "pangu": {"repair": {"delay": "0s"}, "dataset": {"bytes": "256MiB"}},
+        "load": [{"kind": "read", "name": "readers", "read_size": "1MiB", "arrival": {"kind": "poisson", "rate": "2/s"}}],
         "faults": [{"kind": "machine-loss", "at": "5s", "target": {"machine": "r3/m0"}}],
-        "sweep": {"pangu.repair.rate": ["20MB/s", "80MB/s"]},
+        "variants": {
+            "short": {"pangu.heartbeat.timeout": "10s"},
+            "long": {"pangu.heartbeat.timeout": "15s", "load[0].arrival.rate": "6/s"},
+        },
     }
-    titles = list_texts(sweep(scenario, tmp_path).plot("sweep"))
-    assert [title for title in titles if "degraded" in title] == ["Pangu: Time degraded (s)"]
-    assert any("repair of chunks" in title for title in titles)
+    results = sweep(scenario, tmp_path)
+    gallery = build_report(results.directory).draw(None)
+    # The bytes that Pangu reads are the workload's requests in another unit.
+    assert list_panels(gallery.drawings[0]) == [
+        "pangu.time_at_risk_s",
+        "workloads.failed_count[readers]",
+        "workloads.requests_per_s[readers]",
+        "workloads.latency_s[readers].p99",
+    ]
+    assert [row["label"] for row in results.document["rows"] if "degraded" in row["label"]] == ["Time degraded"]
+    assert gallery.repeated == {"throughput": "recovery"}
+    for drawing in gallery.drawings:
+        assert [row for row in drawing.rows if row[0] not in ("marks", "states") and row[6] is not None] == []
+        assert "interval" not in drawing.caption
+    # About 60 and 180 requests.
+    assert sum(text.endswith("\N{DAGGER}") for text in list_texts(gallery.drawings[0])) == 1
+
+
+@pytest.mark.slow
+def test_faults_have_no_panel_and_few_requests_have_no_p99(tmp_path: Path):
+    drawing = sweep(QUEUE | {"duration": "5s", "variants": {"crash": crash("2s"), "none": {}}}, tmp_path).plot()
+    assert list_panels(drawing) == [
+        "workloads.failed_count[users]",
+        "workloads.requests_per_s[users]",
+        "workloads.latency_s[users].max",
+    ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rates", [["0.1/s", "8/s"], {"rare": "0.1/s", "busy": "8/s"}], ids=["line", "bars"])
+def test_a_mean_over_only_some_runs_has_a_footnote(tmp_path: Path, rates: Any):
+    """At 0.1 requests per second, a run of 7 s has no request with a probability of one half."""
+    key = "load[0].arrival.rate"
+    scenario = QUEUE | {"duration": "7s", "runs": 6, "show": [f"{RESPONSE}.mean"]}
+    if isinstance(rates, list):
+        scenario["sweep"] = {key: rates}
+    else:
+        scenario["variants"] = {name: {key: rate} for name, rate in rates.items()}
+    texts = list_texts(sweep(scenario, tmp_path).plot())
+    assert sum(text.endswith("*") for text in texts) == 1
+    assert any(text.startswith("* ") and "runs" in text for text in texts)
+    assert "95 % interval" in texts
 
 
 @pytest.mark.slow
@@ -122,7 +177,7 @@ def test_faults_are_marked_with_the_variants_that_have_them(tmp_path: Path):
 @pytest.mark.parametrize("command", ["sweep", "compare"])
 def test_a_study_leads_with_its_values_and_its_figures_fit(tmp_path: Path, command: str):
     scenario = QUEUE | crash("4s") | {"variants": CORES, "sweep": {MEAN: ["50ms", "2s"]} if command == "sweep" else {}}
-    results = sweep(scenario, tmp_path) if command == "sweep" else feitian_sim.compare(scenario, runs=2, output=tmp_path)
+    results = sweep(scenario, tmp_path) if command == "sweep" else feitian_sim.compare(scenario, runs=5, output=tmp_path)
     main, *others = build_report(results.directory).draw(None).drawings
     assert [drawing.name for drawing in (main, *others[:2])] == ["sweep", "recovery", "throughput"]
     assert main.get_figwidth() == max(drawing.get_figwidth() for drawing in (main, *others))
@@ -133,7 +188,10 @@ def test_a_study_leads_with_its_values_and_its_figures_fit(tmp_path: Path, comma
 
 @pytest.mark.slow
 def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(tmp_path: Path):
-    """A killed process is restarted at once. A machine without power is noticed only when its lease ends."""
+    """A killed process is restarted at once. A machine without power is noticed only when its lease ends.
+
+    Until then, OSS still answers reads from its expired copy of the bucket. A client stops at its first write.
+    """
     fault = {"at": "10s", "target": {"role": "oss.server", "mode": "one"}}
     scenario = {
         "name": "objects",
@@ -160,8 +218,11 @@ def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(
     assert (outage.kind, "power off" in outage.label) == (SpanKind.STRIP, True)
     assert outage.end_s - outage.start_s == pytest.approx(measured)
     (throughput,) = (panel for panel in record.panels if panel.name == "warp")
-    during = {line.label: line.series.y[line.series.x <= 16][-1] for line in throughput.lines}
-    assert during["power off"] == 0 < during["stopped"]
+    times_s = np.linspace(outage.start_s, outage.end_s, 200)
+    during = {line.label: held(line.series.x, line.series.y, times_s).mean() for line in throughput.lines}
+    # Eight clients that think for 500 ms send up to 16 requests per second.
+    assert during["stopped"] == pytest.approx(16, rel=0.1)
+    assert during["power off"] < during["stopped"] / 2
     assert [span.start_s for span in record.spans if span.kind in (SpanKind.LINE, SpanKind.SHADED)].count(10) == 2
 
 

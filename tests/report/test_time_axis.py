@@ -156,6 +156,14 @@ def test_names_of_faults_cross_neither_each_other_nor_the_plot(windows_s):
     assert all(drawing.bbox.contains(box.x1, box.y1) for box in boxes)
 
 
+def test_a_long_name_of_a_fault_is_wrapped_and_not_cut():
+    name = "power loss of the racks r0, r1 and r2 (the variant with a second power feed for each rack)"
+    drawing = _draw([_create_fault(50.0, 60.0, name)])
+    (text,) = drawing.axes[0].texts
+    assert text.get_text().split() == name.split()
+    assert drawing.bbox.count_contains(text.get_window_extent().corners()) == 4
+
+
 def test_python_sets_the_time_range_and_the_bins(outage):
     record = outage.plot("throughput", start_s=5, end_s=20, bin_s=4).time_plot
     assert (record.start_s, record.end_s) == (5, 20)

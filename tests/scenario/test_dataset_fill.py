@@ -119,4 +119,4 @@ def test_linked_points_are_drawn_as_one_line(file: Path) -> None:
     assert list(axes.lines[0].get_xdata()) == [4, 6, 8]
     (top,) = axes.child_axes
     assert top.get_xlabel() == "servers"
-    assert top.xaxis.get_major_formatter()(8) == str(load(file, ["cluster.racks=8"]).scenario.cluster.server_count)
+    assert top.get_xticks()[-1] == load(file, ["cluster.racks=8"]).scenario.cluster.server_count

@@ -195,7 +195,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert "emptiest.py:Emptiest" in text
     assert "Pangu" not in text or "http://" not in text.replace("http://www.w3.org", "")
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
-    names = "latency-cdf latency-tail latency pareto recovery-curves recovery sweep throughput"
+    names = "latency-cdf latency-tail latency recovery-curves recovery sweep throughput"
     assert figures == [f"{name}.svg" for name in names.split()]
     assert (
         invoke(["assess", "--quick", str(cell), "-o", str(cell.parent), "--set=pangu.max_pieces=5000", vary])

@@ -14,8 +14,6 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs.executors import engine_of
 from feitian_sim.experiments.studies.study import points_of
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report.build import build_report
-from feitian_sim.report.model import Table
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load
 from feitian_sim.scenario.source.overrides import split_axes
@@ -118,23 +116,25 @@ def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_
 
 
 @pytest.mark.slow
-def test_a_sweep_draws_each_row_that_differs(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_sweep_draws_the_summary_and_the_workloads(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     document = ruamel.yaml.YAML(typ="safe").load(queue)
     document["expect"] = ["workloads.request_response_s.p99 < 1h", "faults.injected_count == 0"]
     queue.write_text(json.dumps(document), encoding="utf-8")
     axes = ["--set", "load[0].service.mean=1ms,0.1s,200ms", "--set", "cluster.machine.cores=1,2"]
     assert invoke(["sweep", str(queue), *axes, "--runs", "2", "-o", str(tmp_path), "-q"]) == ExitCode.DONE
-    (folder,) = tmp_path.glob("*-sweep")
-    table = next(section for section in build_report(folder).sections if isinstance(section, Table))
-    equal = {"faults.injected_count", "workloads.requests_count[requests]", "workloads.failed_count[requests]"}
     (path,) = tmp_path.glob("*/figures/sweep.csv")
     rows = list(csv.DictReader(path.read_text(encoding="utf-8").splitlines()))
-    assert {row["panel"] for row in rows} == set(table.metrics) - equal
+    assert {row["panel"] for row in rows} == {
+        "workloads.request_wait_s.mean",
+        "workloads.request_response_s.mean",
+        "workloads.failed_count[requests]",
+        "workloads.requests_per_s[requests]",
+        "workloads.latency_s[requests].p99",
+    }
     assert {(row["series"], row["x"], row["x_unit"]) for row in rows} == {
         (str(cores), mean, "s") for cores in (1, 2) for mean in ("0.001", "0.1", "0.2")
     }
-    # The overloaded point has a backlog, and so no upper limit.
-    assert all(float(row["low"]) <= float(row["y"]) <= float(row["high"] or "inf") for row in rows)
+    assert not any(row["low"] or row["high"] for row in rows)
 
 
 @pytest.mark.slow

@@ -178,10 +178,10 @@ class _Variant(RunData):
 
 
 def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
-    """Plot the metrics of the main table against each other, two in each panel."""
+    """Plot the metrics that the user has named against each other, two in each panel."""
     named = {f"{across['name']} / {up['name']}": (across, up) for across, up in list_metric_pairs(compared)}
     if not named:
-        return Omitted("the variants differ in fewer than two metrics of the table")
+        return Omitted("the variants differ in fewer than two metrics that show names")
     pairs = [named[name] for name in layout.select(list(named), _PANELS)]
     builder = layout.create_builder(len(pairs), 2.1 if len(pairs) == 1 else 1.6, min(2, len(pairs)))
     builder.legend_title = compared.format_keys()
@@ -197,13 +197,13 @@ def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:
 
 
 def list_metric_pairs(compared: Compared) -> list[tuple[Part, Part]]:
-    """Pair the metrics of the table in which the variants differ, in its order: the first up, the second across."""
+    """Pair the named metrics in which the variants differ, in the order of the table: the first up, the second across."""
     rows = [
         row
         for name in compared.document["selected"] or compared.document["goals"]
         if name != _BURST_SIZE
         and (row := compared.row(name))
-        and (row["better"] or name in compared.document["show"])
+        and name in (compared.document["selected"] or compared.document["show"])
         and len({mean for mean, _, _ in compared.values(name).values()}) > 1
     ]
     return list(zip(rows[1::2], rows[::2], strict=False))
