@@ -156,7 +156,8 @@ def test_a_comparison_has_bars_with_its_values_under_each_condition(tmp_path: Pa
     drawing = results.plot("sweep", panels=name)
     expected = dict(results.values(name))
     assert {row[1]: row[4] for row in drawing.rows} == expected
-    widths_s = sorted(bar.get_width() for bar in drawing.axes[0].patches)
+    assert drawing.axes[0].get_xlabel().endswith("(ms)")
+    widths_s = sorted(bar.get_width() / 1000 for bar in drawing.axes[0].patches)
     assert widths_s == pytest.approx(sorted(expected.values()))
     assert {"Early", "Late", *CORES} <= set(list_texts(drawing))
 

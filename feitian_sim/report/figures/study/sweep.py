@@ -402,7 +402,7 @@ def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
     top = axes.secondary_xaxis(
         "top", functions=(lambda units: np.multiply(units, servers_per_unit), lambda x: np.divide(x, servers_per_unit))
     )
-    ticks = (servers_per_unit * axes.get_xticks()).tolist()
+    ticks = [servers_per_unit * float(tick) for tick in axes.get_xticks()]
     left, right = (servers_per_unit * limit for limit in axes.get_xlim())
     otherwise = DecadeLocator() if axes.get_xscale() == "log" else MaxNLocator(nbins=4, steps=_TICK_STEPS, integer=True)
     top.xaxis.set_major_locator(PointLocator(ticks, (left, right), otherwise))
