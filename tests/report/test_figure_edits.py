@@ -11,6 +11,8 @@ from matplotlib.figure import Figure
 from matplotlib.text import Text
 
 import feitian_sim
+from feitian_sim.report.figures.drawing.builder import FigureBuilder
+from feitian_sim.report.figures.drawing.units import Scale
 
 NAME = "_at $5 or $6"
 FORMULA = r"$\lambda$ (1/s)"
@@ -113,8 +115,10 @@ def test_ticks_and_points_follow_other_limits(results: Any):
     assert servers.get_xlim() == pytest.approx((6, 80))
 
 
-def test_a_narrow_logarithmic_axis_has_ticks_when_it_is_widened(results: Any):
-    axes = results.plot("latency-tail", panels="users").axes[0]
+def test_a_narrow_logarithmic_axis_has_ticks_when_it_is_widened():
+    builder = FigureBuilder([1.0])
+    builder.panel("a", Scale(1.0, ""), Scale(1.0, ""), "a").set_logarithmic("y", 7, 60)
+    (axes,) = builder.finish("a", "", "").axes
     axes.set_ylim(1e-12, 100)
     assert 3 <= len(list_shown_ticks(axes.yaxis)) <= 15
 

@@ -136,6 +136,9 @@ def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: 
         occurred = [
             label.lower() for label, cells in screen.groups["Timeline"].items() if cells[column] not in ("0", "0 s")
         ]
+        # The Summary has the total time of this state.
+        if (cells := screen.groups.get("Pangu (storage)", {}).get("Time degraded")) and cells[column] != "0 s":
+            occurred.append("chunks degraded")
         for name in (*(fault["kind"] for fault in SWEEPS[system]["faults"]), *(each.state for each in timeline.periods)):
             assert any(name.lower() in label for label in occurred), name
     if system == "ots":

@@ -142,6 +142,8 @@ class Drawing(Figure):
             if self.stale:
                 self._images.clear()
                 if self._fitting_engine is not None and self.get_layout_engine() is None:
+                    # The second pass makes room for the texts that the first one has wrapped.
+                    self._fitting_engine.execute(self)
                     self._fitting_engine.execute(self)
             Figure.savefig(self.host or self, *arguments, **options)
         # Saving marks the figure as changed although it is not.
@@ -274,10 +276,12 @@ class Panel:
             self.axes.plot(x, y, color=line.get_color(), linestyle="none", zorder=4, **series_style)
             self.builder.mark_hollow()
 
-    def add_footnote(self, footnote: str, x: float, y: float) -> None:
-        """Put the sign with which a footnote starts beside a point, which is in the units of the axes."""
-        self.axes.annotate(footnote[0], (x, y), xytext=(2.5, 1), textcoords="offset points", fontsize=9)
-        self.builder.mark_footnote(footnote)
+    def add_footnotes(self, footnotes: Sequence[str], x: float, y: float) -> None:
+        """Put the signs with which the footnotes start above a point, which is in the units of the axes."""
+        signs = "".join(footnote[0] for footnote in footnotes)
+        self.axes.annotate(signs, (x, y), xytext=(1.5, 5), textcoords="offset points", fontsize=8)
+        for footnote in footnotes:
+            self.builder.mark_footnote(footnote)
 
     def set_logarithmic(self, which: Literal["x", "y"], low: float, high: float) -> None:
         """Make an axis logarithmic from ``low`` to ``high``, in its unit, with plain numbers as ticks."""

@@ -21,6 +21,8 @@ from matplotlib.ticker import FuncFormatter, Locator, LogLocator
 
 #: An axis from zero that becomes logarithmic starts this factor below its smallest positive value.
 _LOG_MARGIN = 1.5
+#: In a bitmap, font hinting makes a text up to this factor wider than its outline.
+_HINTING_FACTOR = 1.05
 #: The share of an axis by which a point may lie outside it, and still count as on its edge.
 _EDGE_SHARE = 1e-6
 
@@ -76,7 +78,7 @@ class TextWrapper:
         if "".join(text.get_text().split()) != "".join(self._original.split()):
             return
         text.set_text(self._original)
-        if measure_lines(text) > (width_points := measure_width(self._axes)):
+        if measure_lines(text) > (width_points := measure_width(self._axes) / _HINTING_FACTOR):
             text.set_text(wrap_text(self._original, width_points, float(text.get_fontsize()), text.get_fontweight()))
 
 

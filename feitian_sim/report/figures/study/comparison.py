@@ -219,7 +219,7 @@ def _draw_pair(builder: FigureBuilder, compared: Compared, across: Part, up: Par
         is_bound = any(compared.is_at_least(row["name"], label) for row in (across, up))
         _point(panel, x, y, compared.style_of(label), is_bound)
         if any(compared.is_partial(row["name"], label) for row in (across, up)):
-            panel.add_footnote(PARTIAL_FOOTNOTE, x[0], y[0])
+            panel.add_footnotes([PARTIAL_FOOTNOTE], x[0], y[0])
         builder.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
     panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)

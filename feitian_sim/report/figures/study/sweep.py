@@ -370,8 +370,8 @@ def _draw_lines(
             panel.mark_bounds(line, np.array([isinstance(by_place[place].mean, AtLeast) for place in places]))
         for point, value in values.by_point.items():
             x = across.numbers[dict(point.values)[across.key]] / across.scale.factor
-            for footnote in values.footnotes[point]:
-                panel.add_footnote(footnote, x, value.mean / values.scale.factor)
+            if footnotes := values.footnotes[point]:
+                panel.add_footnotes(footnotes, x, value.mean / values.scale.factor)
         # All panels share one legend.
         panel.entries.clear()
         _set_x_axis(panel, across, grid.width_in / grid.columns)
