@@ -21,7 +21,7 @@ from feitian_sim.experiments.compare.compare import compare_results
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
-from feitian_sim.report.data.run_curves import read_run
+from feitian_sim.report.data.curves import read_run
 from feitian_sim.report.formats.terminal import format_screen
 from tests.support.segment_oracle import Interval, LoadTable, Request, Row, add_up_s, list_rows
 from tests.tools.accuracy.summary import list_requests, parse_quantity

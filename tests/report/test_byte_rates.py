@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import loads
-from feitian_sim.report.data import curves, run_curves
+from feitian_sim.report.data import curves
 from feitian_sim.report.data.latency_samples import LatencySample
 from feitian_sim.report.figures.run import goodput
 from feitian_sim.scenario import build
@@ -124,7 +124,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         ((_SMALL, _PAUSE), loads, "measure", lambda groups: groups[-1:] * len(groups), "hides an outage"),
         (
             (_SMALL, _PAUSE, _IMPATIENT),
-            run_curves,
+            curves,
             "trace_percentile",
             lambda series: replace(series, y=np.nan_to_num(series.y, nan=2.0)),
             "a value where nothing succeeded",
@@ -139,7 +139,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         ((_SMALL, _PAUSE, _IMPATIENT), goodput, "counts", np.flip, "differs from the requests that ended"),
         (
             (_CRASH, "duration=100s"),
-            run_curves,
+            curves,
             "copy_rate",
             lambda rates: np.roll(rates, 30),
             "shows bytes that no disk wrote",

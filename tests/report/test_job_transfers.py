@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.report.data.run_curves import reduce_run
+from feitian_sim.report.data.curves import reduce_run
 from feitian_sim.scenario import build, load_text
 
 MIB = 2**20

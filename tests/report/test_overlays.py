@@ -15,7 +15,7 @@ import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Durations
-from feitian_sim.report.data.run_curves import Quantiles
+from feitian_sim.report.data.curves import Quantiles
 from feitian_sim.report.data.series import Series, average_steps, average_windows
 from feitian_sim.report.figures.drawing.style import FAULT_FILL, POLICY_STYLES, VARIANTS
 from feitian_sim.report.figures.study import overlays

@@ -7,7 +7,7 @@ import pytest
 from matplotlib.lines import Line2D
 
 import feitian_sim
-from feitian_sim.report.data.run_curves import read_run
+from feitian_sim.report.data.curves import read_run
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ from feitian_sim.kernel.measures.incident import Timeline, Trigger
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
-from feitian_sim.report.data.run_curves import RunCurves, open_run, read_run
+from feitian_sim.report.data.curves import RunCurves, open_run, read_run
 from feitian_sim.report.data.series import MIN_BAND_RUNS
 from feitian_sim.report.figures.drawing.style import VARIANTS, SeriesStyle, choose_styles
 from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, Scale

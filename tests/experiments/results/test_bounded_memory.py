@@ -22,7 +22,7 @@ from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.measures import columns, intervals, metric, tables
 from feitian_sim.kernel.measures.metric import Durations, Tables, measure, upper_bound
 from feitian_sim.pangu.facts.core import Operation
-from feitian_sim.report.data.run_curves import reduce_run
+from feitian_sim.report.data.curves import reduce_run
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import library
 from tests.tools.benchmarks.memory import READS, TABLE_READS

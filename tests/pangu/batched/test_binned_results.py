@@ -18,7 +18,7 @@ from feitian_sim.kernel.measures.request_bins import weights, with_bins
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
-from feitian_sim.report.data.run_curves import reduce_run
+from feitian_sim.report.data.curves import reduce_run
 from feitian_sim.report.figures.drawing.builder import Layout
 from feitian_sim.runtime import segment_stats
 from feitian_sim.scenario.platform.load_warnings import load_warnings

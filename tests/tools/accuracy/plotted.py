@@ -15,8 +15,7 @@ from unittest.mock import patch
 from feitian_sim.experiments.answer import answer
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.report.data.curves import Curves, curves_of
-from feitian_sim.report.data.run_curves import reduce_run
+from feitian_sim.report.data.curves import Curves, curves_of, reduce_run
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.data.variants import Variants

@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from feitian_sim.report.data import run_curves
+from feitian_sim.report.data import curves
 from feitian_sim.report.figures.run import traffic
 from feitian_sim.report.figures.study import overlays
 from feitian_sim.scenario import build, load
@@ -41,8 +41,8 @@ def test_right_figures_have_no_finding(reads):
         (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
         (overlays, "average_steps", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
         (traffic, "growth", lambda y: np.full_like(y, y.mean()), "the traffic figure exceeds the counters"),
-        (run_curves, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
-        (run_curves, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
+        (curves, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
+        (curves, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
     ],
 )
 def test_a_distorted_curve_is_found(reads, monkeypatch, module, function, distort, cause):
@@ -95,7 +95,7 @@ def runs(reads):
 )
 def test_a_doubled_overlay_is_found(runs, monkeypatch, run, function, causes):
     assert not list(check_figures(*runs[run]))
-    module = run_curves if function == "measure_after_warmup" else overlays
+    module = curves if function == "measure_after_warmup" else overlays
     compute = getattr(module, function)
 
     def compute_wrongly(*arguments):

@@ -10,7 +10,7 @@ from weakref import WeakKeyDictionary
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.incident import Timeline
-from feitian_sim.report.data.run_curves import RunCurves
+from feitian_sim.report.data.curves import RunCurves
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, Omitted, get_active_layout

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.data.run_curves import trace_repair
+from feitian_sim.report.data.curves import trace_repair
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, average_steps, peaks, step_series, window_of
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted

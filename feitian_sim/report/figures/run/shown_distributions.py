@@ -14,7 +14,7 @@ from feitian_sim.experiments.answer.requests import find_distribution
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.metric import Durations, Metric
 from feitian_sim.kernel.measures.shortfall import find_shortfall
-from feitian_sim.report.data.run_curves import SHARES
+from feitian_sim.report.data.curves import SHARES
 from feitian_sim.report.data.run_data import read_scenario
 from feitian_sim.report.data.series import Floats, Series, thinned
 from feitian_sim.report.data.variants import Variants

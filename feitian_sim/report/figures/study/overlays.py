@@ -18,7 +18,7 @@ from matplotlib.patches import Patch
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
-from feitian_sim.report.data.run_curves import PERCENTS, SHARES, Quantiles, RunCurves
+from feitian_sim.report.data.curves import PERCENTS, SHARES, Quantiles, RunCurves
 from feitian_sim.report.data.series import Floats, Series, average_steps, average_windows, mean_over_runs
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel

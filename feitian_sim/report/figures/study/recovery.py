@@ -7,7 +7,7 @@ from dataclasses import replace
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.shortfall import find_shortfall
-from feitian_sim.report.data.run_curves import trace_repair
+from feitian_sim.report.data.curves import trace_repair
 from feitian_sim.report.data.run_data import read_timeline
 from feitian_sim.report.data.variants import Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted
