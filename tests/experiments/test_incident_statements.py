@@ -8,7 +8,7 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.loads import LoadResult
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
-from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
+from feitian_sim.report.data.latencies import trace_percentiles
 from feitian_sim.report.sections import estimates
 from feitian_sim.report.sections.workloads import describe_workloads, format_total
 from feitian_sim.runtime.segment_stats import WindowStats
@@ -37,10 +37,10 @@ def test_a_percentile_is_a_bound_with_few_requests_and_missing_where_none_succee
         ace_page=_facts(start_s=start_s, time_s=np.append(start_s[:-1] + 0.1, 25), load=["web"] * 201, error=[""] * 201),
         run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], what=["page"], count=[1]),
     )
-    sample = LatencySample.of(requests_of(run, "web", ["ace.page"], SUBSYSTEMS))
-    curve = trace_percentile(sample, np.array([0.0, 10, 20, 30, 40, 100]), 99)
-    assert curve.y == pytest.approx([0.1, np.nan, 13, np.nan, np.nan], nan_ok=True)
-    assert curve.is_bound.tolist() == [False, False, True, False, False]
+    requests = requests_of(run, "web", ["ace.page"], SUBSYSTEMS)
+    curve = trace_percentiles(requests, np.array([0.0, 10, 20, 30, 40, 100]), ())[99]
+    assert curve.y[:-1] == pytest.approx([0.1, 13, np.nan, np.nan, run.duration_s - 45], nan_ok=True)
+    assert curve.is_bound[:-1].tolist() == [False, True, False, False, True]
 
 
 @pytest.mark.slow

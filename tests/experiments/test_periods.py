@@ -10,7 +10,6 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.answer.requests import collect_loads
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.kernel.measures.incident import Effect, join_periods
 from feitian_sim.kernel.measures.metric import AtLeast, Tables
@@ -18,6 +17,7 @@ from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.runtime.trigger_times import list_trigger_starts_s
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import RunResult
+from tests.support.report.curves import collect_workloads
 
 MODELS = pytest.mark.parametrize("model", ["pangu.model=explicit", "pangu.model=batched"])
 STORAGE = """
@@ -252,7 +252,7 @@ def test_the_latency_under_repair_is_that_of_the_segments(model, warmup):
     load = "load=[{kind: read, name: readers, read_size: 1MiB, start: 55s, arrival: {kind: poisson, rate: 30/s}}]"
     result = run(STORAGE, model, warmup, LOSS, load, "duration=75s")
     timeline = build_timeline(result.tables)
-    ((_, _, requests),) = collect_loads(result.tables, ["pangu.operation"], timeline.cuts_s)
+    ((_, requests),) = collect_workloads(result.tables, ["pangu.operation"], timeline.cuts_s)
     repairs = [
         index
         for index, segment in enumerate(timeline.segments)

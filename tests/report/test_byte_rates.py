@@ -6,8 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import loads
-from feitian_sim.report.data import curves
-from feitian_sim.report.data.latency_samples import LatencySample
+from feitian_sim.report.data import curves, latencies
 from feitian_sim.report.figures.run import goodput
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
@@ -26,7 +25,6 @@ _LARGE = (
     " {kind: write, name: writers, file_size: 200MiB, arrival: {kind: poisson, rate: 0.3/s}}]"
 )
 _PAUSE = "faults=[{kind: process-pause, at: 10s, duration: 20s, target: {role: pangu.chunkserver, mode: all}}]"
-#: The bin from 25 s to 30 s then has more failures than successes.
 _PAUSE_TO_29_S = "faults[0].duration=19s"
 _OUTAGE = "faults=[{kind: machine-crash, at: 10s, duration: 15s, target: {role: pangu.chunkserver, mode: all}}]"
 _CRASH = "faults=[{kind: machine-crash, at: 2s, target: {machine: r1/m1}}]"
@@ -108,13 +106,18 @@ def test_an_object_that_outlasts_the_run_has_the_throughput_of_its_disks(op, nam
 def test_dropped_arrivals_count_as_the_slowest_requests():
     _, result = _run(_SMALL, _PAUSE, _PAUSE_TO_29_S, "load[0].max_in_flight=10")
     median, slowest_s = collect_lines(result, "latency")["readers", "p50"], result.metrics["pangu.read_latency_s.max"]
-    assert median.y[(median.x > 15) & (median.x < 30)] == pytest.approx([np.nan, np.nan, slowest_s], nan_ok=True)
+    # The ten requests in flight at the fault succeed when it ends. All later arrivals are dropped.
+    during = median.y[(median.x >= 10) & (median.x < 29)]
+    assert during[0] == pytest.approx(slowest_s, rel=0.01)
+    assert np.isnan(during[1:]).all()
     plots = collect_curves(result)
     medians = plots["p50 latency"]
     assert np.isnan(medians.values["readers"][(medians.times_s > 11) & (medians.times_s < 28)]).all()
     failures = plots["Requests failed"]
     dropped_count = result.tables.count("workloads.dropped")
-    assert failures.values["readers"].sum() * failures.times_s[1] == pytest.approx(dropped_count)
+    assert failures.values["readers"] @ np.diff(failures.times_s, append=result.tables.duration_s) == pytest.approx(
+        dropped_count
+    )
 
 
 @pytest.mark.slow
@@ -125,15 +128,15 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         (
             (_SMALL, _PAUSE, _IMPATIENT),
             curves,
-            "trace_percentile",
-            lambda series: replace(series, y=np.nan_to_num(series.y, nan=2.0)),
+            "trace_percentiles",
+            lambda lines: {percent: replace(line, y=np.nan_to_num(line.y, nan=2.0)) for percent, line in lines.items()},
             "a value where nothing succeeded",
         ),
         (
             (_SMALL, _PAUSE, _PAUSE_TO_29_S, _IMPATIENT),
-            LatencySample,
-            "of",
-            lambda sample: sample._replace(latency_s=np.where(sample.failed, 1e-3, sample.latency_s)),
+            latencies,
+            "measure",
+            lambda bins: [replace(stats, p99_s=1e-3) if stats and stats.errors else stats for stats in bins],
             "leaves out failed",
         ),
         ((_SMALL, _PAUSE, _IMPATIENT), goodput, "counts", np.flip, "differs from the requests that ended"),

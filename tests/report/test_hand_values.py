@@ -100,23 +100,27 @@ def test_recovery_shows_the_repair_traffic_and_what_the_workload_got(recovery: D
     repair = read_curve(recovery, "repair", "repair", ("s", "B/s"))
     times_s = DETECTED_S - 1, DETECTED_S + 1, REPAIRED_S - 1, REPAIRED_S + 1
     assert sample_steps(repair, *times_s) == pytest.approx([0, 5e6, 5e6, 0], rel=0.001)
-    assert sample_steps(read_curve(recovery, "reads", "run", ("s", "B/s")), 300, 450) == pytest.approx([2e6, 2e6])
-    _, median_s = read_curve(recovery, "latency of reads", "p50", ("s", "s"))
-    assert median_s[[0, -1]] == pytest.approx(2e6 / 100e6, rel=0.02)
+    times_s, rates = read_curve(recovery, "reads", "run", ("s", "B/s"))
+    assert FAULT_S in times_s
+    # Bins hold whole reads, of which there is one a second.
+    assert rates == pytest.approx(2e6, rel=0.03)
+    assert rates[:-1] @ np.diff(times_s) == pytest.approx(480 * 2e6, abs=2e6)
+    _, latencies_s = read_curve(recovery, "latency of reads", "p50", ("s", "s"))
+    assert latencies_s[[0, -1]] == pytest.approx(2e6 / 100e6, rel=0.02)
 
 
 def test_throughput_counts_the_requests_when_they_end(overload: Any) -> None:
     answers = read_curve(overload.plot("throughput"), "users", "run", ("s", "1/s"))
-    assert sample_steps(answers, 2, 20, 40, 46, 50) == pytest.approx([50, 50, 50, 50, 0])
+    assert sample_steps(answers, 2, 20, 40, 46, 50) == pytest.approx([50, 50, 50, 50, 0], rel=0.001)
 
 
 @pytest.mark.parametrize("percent", [50, 99])
-def test_latency_has_the_percentile_of_each_bin_at_its_middle(overload: Any, percent: int) -> None:
+def test_latency_has_the_percentile_of_the_requests_that_start_in_each_bin(overload: Any, percent: int) -> None:
     times_s, latencies_s = read_curve(overload.plot("latency"), "users", f"p{percent}", ("s", "s"))
-    starts_s = np.arange(0, 45, 5)
-    assert times_s[:9] == pytest.approx(starts_s + 2.5)
-    assert latencies_s[:9] == pytest.approx((starts_s + 5 * percent / 100) / 2, abs=0.015)
-    assert np.isnan(latencies_s[10:]).all()
+    # A request that starts at the time t takes t. The last one starts at 24 s.
+    assert times_s[:6] == pytest.approx(4.8 * np.arange(6), abs=0.02)
+    assert latencies_s[:5] == pytest.approx(times_s[:5] + 4.8 * percent / 100, abs=0.03)
+    assert np.isnan(latencies_s[5:]).all()
 
 
 def test_the_distribution_of_the_latency_is_uniform(overload: Any) -> None:

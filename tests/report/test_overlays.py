@@ -16,7 +16,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Durations
 from feitian_sim.report.data.curves import Quantiles
-from feitian_sim.report.data.series import Series, average_steps, average_windows
+from feitian_sim.report.data.series import Series, average_steps
 from feitian_sim.report.figures.drawing.style import FAULT_FILL, POLICY_STYLES, VARIANTS
 from feitian_sim.report.figures.study import overlays
 from feitian_sim.report.figures.study.comparison import Compared, list_metric_pairs
@@ -155,7 +155,7 @@ def test_a_band_is_students_interval():
 
 def test_a_mean_of_percentiles_leaves_out_the_runs_that_were_idle():
     x = np.array([1.0, 3.0])
-    series = average_windows(
+    series = average_steps(
         [Series(x, np.array(y)) for y in ([9.0, np.nan], [9.0, 4.0], [10.0, 4.0], [11.0, 6.0], [11.0, 6.0])]
     )
     # The second mean is of four runs, so it has no interval.

@@ -60,13 +60,13 @@ def test_the_figures_show_the_load_and_not_the_internal_traffic(folder: Path) ->
 
 
 def test_the_latency_has_a_gap_during_the_pause(folder: Path) -> None:
-    gaps_s = [row[2] for row in Plots(folder).draw("latency").rows if row[1] == "p50" and row[4] != row[4]]
-    assert {32.5, 37.5} <= set(gaps_s)
-    assert max(gaps_s) < 45
+    medians_s = curve(folder, "latency", "p50")
+    assert np.isnan(medians_s[30:35]).all()
+    assert np.isfinite(medians_s[[29, 41, 59]]).all()
 
 
 def test_goodput_falls_while_attempts_continue(folder: Path) -> None:
     goodput, attempts = (curve(folder, "goodput", series) for series in ("goodput", "attempts"))
-    assert (goodput[25], goodput[35], goodput[50]) == (50, 0, 50)
+    assert (goodput[25], goodput[35], goodput[50]) == pytest.approx((50, 0, 50), rel=0.02)
     assert attempts[35] > 0
     assert attempts[55] == pytest.approx(50, rel=0.1)

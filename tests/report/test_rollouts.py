@@ -18,6 +18,7 @@ from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.figures.drawing.style import COLUMN_IN
 from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.report.formats.html import format_page
+from tests.support.report.synthetic_results import finish_run
 
 ROLE = "pangu.chunkserver"
 MACHINES = ("r0/m0", "r0/m1", "r1/m0", "r1/m1")
@@ -89,8 +90,7 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
                 for name, values in columns.items()
             },
         )
-    (run / "DONE").touch()
-    (run / "summary.json").write_text(json.dumps({"duration_s": 600, "warmup_s": 0}), encoding="utf-8")
+    finish_run(run, 600)
     manifest = {"name": "rolled", "status": "finished", "runs_finished": [{"run": 0}], "digests": ["ab" * 32]}
     (folder / "manifest.json").write_text(json.dumps(manifest), encoding="utf-8")
     (folder / "scenario.resolved.yaml").write_text("{name: rolled, duration: 10m}", encoding="utf-8")

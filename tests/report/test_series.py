@@ -12,7 +12,6 @@ from feitian_sim.report.data.series import (
     over_runs,
     peaks,
     thinned,
-    window_percentiles,
 )
 from feitian_sim.report.figures.drawing.units import amount, latency, rate, round_window_s, run_time, scale_of
 
@@ -23,14 +22,6 @@ def test_the_last_window_ends_with_the_run() -> None:
 
 def test_an_instant_at_the_end_of_the_run_is_counted() -> None:
     assert counts(np.array([0.0, 1.0, 2.0]), edges(2.0, 1.0)).tolist() == [1.0, 2.0]
-
-
-def test_a_percentile_needs_enough_values_to_make_it_up() -> None:
-    times, values = np.linspace(0, 9.99, 150), np.arange(150.0)
-    windows = np.array([0.0, 7.0, 10.0])
-    ones = np.ones(150, dtype=np.int64)
-    assert np.isfinite(window_percentiles(times, values, windows, 99, ones, ones)).tolist() == [True, False]
-    assert np.isfinite(window_percentiles(times, values, windows, 95, ones, ones)).tolist() == [True, True]
 
 
 def test_a_value_is_held_until_the_next_is_known() -> None:

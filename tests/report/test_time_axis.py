@@ -13,13 +13,14 @@ import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline, Trigger
-from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
-from feitian_sim.report.data.series import Series, counts, edges, fit_edges_to_stalls
+from feitian_sim.report.data.latencies import trace_percentiles
+from feitian_sim.report.data.series import Series, counts, divide_evenly, edges, find_cuts_s
 from feitian_sim.report.figures.drawing.builder import FigureBuilder
 from feitian_sim.report.figures.drawing.style import CYCLE
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis
 from feitian_sim.report.figures.drawing.time_plot import SpanKind
 from feitian_sim.report.figures.drawing.units import Scale
+from tests.support.report.curves import create_requests
 
 #: Two of three servers are down from 10.5 s to 31.5 s.
 OUTAGE = {
@@ -48,6 +49,10 @@ def _create_fault(start_s, end_s, name="r3/m2 crash", kind="machine-crash"):
     return Trigger(name=name, effect=Effect.FAULT, kind=kind, text="", start_s=start_s, end_s=end_s)
 
 
+def _fit_edges(width_s, times_s, triggers=()):
+    return divide_evenly(find_cuts_s(100.0, width_s, triggers, times_s), width_s)
+
+
 def _draw(triggers, periods=(), active_until_s=100.0):
     builder = FigureBuilder([1.5], 3.3)
     panel = builder.panel("a", Scale(1.0, "s"), Scale(1.0, ""), "chunks")
@@ -58,9 +63,8 @@ def _draw(triggers, periods=(), active_until_s=100.0):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["latency", "recovery"])
-def test_latency_has_a_gap_while_every_request_fails(outage, name):
-    for line in outage.plot(name).time_plot.panels[-1].lines:
+def test_latency_has_a_gap_while_every_request_fails(outage):
+    for line in outage.plot("latency").time_plot.panels[-1].lines:
         is_inside = (line.series.x > 15) & (line.series.x < 30)
         assert is_inside.any()
         assert np.isnan(line.series.y[is_inside]).all()
@@ -73,17 +77,9 @@ def test_latency_has_a_gap_while_every_request_fails(outage, name):
 def test_a_bin_of_failures_has_no_latency(percent, failure_count, weight):
     end_s = np.concatenate([np.linspace(1, 9, 200), np.linspace(11, 19, failure_count), np.linspace(21, 29, 200)])
     failed = (end_s > 10) & (end_s < 20)
-    sample = LatencySample(
-        end_s=end_s,
-        latency_s=np.full(len(end_s), 0.01),
-        weights=np.full(len(end_s), weight),
-        simulated=np.ones(len(end_s)),
-        failed=failed,
-        failed_start_s=end_s[failed] - 0.001,
-        open_start_s=np.zeros(0),
-    )
-    curve = trace_percentile(sample, edges(30, 10), percent)
-    assert curve.y == pytest.approx([0.01, np.nan, 0.01], nan_ok=True)
+    requests = create_requests(end_s - 0.01, end_s, duration_s=30, failed=failed, weight=weight)
+    curve = trace_percentiles(requests, edges(30, 10), ())[percent]
+    assert curve.y[:-1] == pytest.approx([0.01, np.nan, 0.01], nan_ok=True)
     assert not curve.is_bound.any()
 
 
@@ -91,7 +87,9 @@ def test_the_throughput_is_zero_for_as_long_as_nothing_succeeds(outage):
     operations = outage.table("nuwa.operation")
     times_s = operations["time_s"][operations["owner"].str.startswith("writers-") & (operations["error"] == "")]
     series = outage.plot("throughput").time_plot.panels[0].lines[0].series
-    assert np.diff(series.x)[series.y[:-1] == 0].sum() == pytest.approx(np.diff(np.sort(times_s)).max())
+    # The stall starts with the fault, and not with the last answer before it.
+    assert series.x[series.y == 0][0] == 10.5
+    assert np.diff(series.x)[series.y[:-1] == 0].sum() == pytest.approx(times_s[times_s > 11].min() - 10.5)
 
 
 @pytest.mark.parametrize("stalls_s", [[(61, 68)], [(0, 7), (93, 100)], [(20.5, 27.5), (27.6, 34)], [(40.2, 42.2)]])
@@ -100,7 +98,7 @@ def test_a_stall_keeps_its_length_and_causes_no_spike(stalls_s, width_s):
     times_s = np.arange(0, 100, 0.05)
     for start_s, end_s in stalls_s:
         times_s = times_s[(times_s < start_s) | (times_s > end_s)]
-    windows = fit_edges_to_stalls(edges(100, width_s), times_s)
+    windows = _fit_edges(width_s, times_s)
     rates = counts(times_s, windows) / np.diff(windows)
     lost_s = 0.2 if len(stalls_s) == 1 else width_s / 2 + 0.2
     assert np.diff(windows)[rates == 0].sum() == pytest.approx(np.diff(stalls_s).sum(), abs=lost_s)
@@ -112,14 +110,36 @@ def test_bursts_of_answers_cause_no_spike_before_a_pause(resume_s):
     """Eight clients get their answers at about the same time, twice a second."""
     times_s = (np.arange(0.1, 100, 0.5)[:, None] + 0.003 * np.arange(8)).ravel()
     times_s = times_s[(times_s < 60) | (times_s > resume_s)]
-    windows = fit_edges_to_stalls(edges(100, 2), times_s)
+    windows = _fit_edges(2, times_s)
     rates = counts(times_s, windows) / np.diff(windows)
     assert rates[windows[:-1] < 59] == pytest.approx(16, rel=0.05)
 
 
+@pytest.mark.parametrize("last_answer_s", [41.2, 41.301], ids=["before the fault", "after the fault"])
+def test_bins_end_at_faults_and_stalls_and_are_equally_wide_in_between(last_answer_s):
+    times_s = np.concatenate([np.arange(0, 41.15, 0.1), [last_answer_s], np.arange(50.7, 100, 0.1)])
+    windows = _fit_edges(5, times_s, [_create_fault(41.3, 77.7)])
+    assert windows[:9] == pytest.approx(np.linspace(0, 41.3, 9))
+    assert windows[windows > 50] == pytest.approx([*np.linspace(50.7, 77.7, 6), *np.linspace(77.7, 100, 5)[1:]])
+    assert (counts(times_s, windows) / np.diff(windows)).max() < 10.5
+
+
+def test_a_backlog_just_before_a_cut_causes_no_unbounded_spike():
+    times_s = np.concatenate([np.arange(0, 40, 0.1), np.full(100, 49.999), np.arange(50, 100, 0.1)])
+    windows = _fit_edges(5, times_s, [_create_fault(40.0, 50.0)])
+    assert (counts(times_s, windows) / np.diff(windows)).max() <= 100 / 2.5
+
+
+def test_faults_in_quick_succession_make_no_narrow_bins():
+    faults = [_create_fault(start_s, start_s + 0.01) for start_s in (33.0, 33.001, 33.5)]
+    windows = _fit_edges(5, np.arange(0, 100, 0.1), faults)
+    assert 33.0 in windows
+    assert np.diff(windows).min() > 4
+
+
 def test_random_arrivals_keep_regular_bins():
     times_s = np.sort(np.random.default_rng(1).uniform(0, 100, 300))
-    assert fit_edges_to_stalls(edges(100, 2), times_s).tolist() == edges(100, 2).tolist()
+    assert _fit_edges(2, times_s).tolist() == edges(100, 2).tolist()
 
 
 def test_a_permanent_fault_is_a_named_line_and_its_repair_is_shaded():

@@ -11,9 +11,9 @@ import pytest
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.answer.requests import collect_loads, measure_after_warmup
-from feitian_sim.experiments.results.fact_lookup import FactLookup
+from feitian_sim.experiments.answer.requests import measure_after_warmup
 from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.experiments.runs.stored_requests import find_workload_requests
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 CLUSTER = {"racks": 4, "machines_per_rack": 2, "machine": {"disks": 2, "disk": "ssd-1tb"}}
@@ -125,7 +125,7 @@ def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: 
     for column, value in enumerate(values):
         (folder,) = tmp_path.glob(f"study-*-sweep/runs/*={str(value).replace('/', '_')}/run=0000")
         tables = stored_tables(folder, json.loads((folder / "summary.json").read_text())["duration_s"], 0.0)
-        loads = {name: own for name, _, own in collect_loads(tables, FactLookup(folder).request_kinds(), [0.0])}
+        loads = dict(find_workload_requests(folder))
         for load in SWEEPS[system]["load"]:
             stats = measure_after_warmup(loads[load["name"]], 0.0)
             assert stats is not None

@@ -6,34 +6,18 @@ needs no declaration to appear in the summary.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.measures.incident import divide
 from feitian_sim.kernel.measures.metric import Durations, Metric, Tables
-from feitian_sim.kernel.measures.request_bins import with_bins
-from feitian_sim.kernel.measures.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.segment_stats import WindowStats, measure
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.requests import requests_of
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
-
-
-def collect_loads(
-    tables: Tables, kinds: Sequence[str], cuts_s: Sequence[float]
-) -> Iterator[tuple[str, list[str], LoadRequests]]:
-    """Yield the name of each load of a run, those of ``kinds`` that ended its requests, and :func:`requests_of` it."""
-    loads: dict[str, list[str]] = {load: [] for load in tables.column("run.unfinished", "load")}
-    for kind in kinds:
-        for load in dict.fromkeys(loads_of(with_bins(tables).columns(kind))):
-            loads.setdefault(load, []).append(kind)
-    for load, own in loads.items():
-        if load and (requests := requests_of(tables, load, own, SUBSYSTEMS, cuts_s)) is not None:
-            yield load, own, requests
 
 
 def create_request_finder(
@@ -52,7 +36,7 @@ def create_request_finder(
 
 
 def measure_after_warmup(requests: LoadRequests, warmup_s: float) -> WindowStats | None:
-    """Return the statistics of a load of :func:`collect_loads` from ``warmup_s`` on; None if it was not active then."""
+    """Return the statistics of one load from ``warmup_s`` on; None if it was not active then."""
     segments = divide((), (), warmup_s, requests.tables.duration_s)
     return measure(requests, segments, [range(len(segments))])[0]
 

@@ -63,6 +63,14 @@ def read_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> It
     hold a finished run with its facts.
     """
     record = read_record(run_folder)
+    measured = list_workloads(record.metrics if record else {})
+    for workload, requests in find_workload_requests(run_folder, cuts_s):
+        yield describe_requests(workload, requests, is_withheld=workload not in measured)
+
+
+def find_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> Iterator[tuple[str, LoadRequests]]:
+    """Like :func:`read_workload_requests`, but yield each workload's name and the object that the table measures."""
+    record = read_record(run_folder)
     if record is None or not (run_folder / "facts").is_dir():
         raise EnvironmentFailure(f"{run_folder} has no finished run with its facts: run the scenario again")
     workloads = list_table_workloads(record.metrics, record.shortfalls)
@@ -74,23 +82,28 @@ def read_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> It
     measured = list_workloads(record.metrics)
     for workload in workloads:
         if (requests := find_requests(workload)) is not None:
-            yield describe_requests(workload, requests, is_withheld=workload not in measured)
+            yield workload, requests
         elif workload in measured:
             raise EnvironmentFailure(f"{run_folder} lacks the facts of the workload {workload}: run the scenario again")
 
 
+def classify_outcomes(requests: LoadRequests) -> Column:
+    """Return the :class:`RequestOutcome` of each request."""
+    failed = requests.count_rejections_as_failures().failed
+    outcome = np.full(len(failed), RequestOutcome.SUCCEEDED, dtype=np.int8)
+    if failed.any():
+        outcome[failed] = np.where(requests.op[failed] == "", RequestOutcome.DROPPED, RequestOutcome.FAILED)
+    outcome[requests.in_flight] = RequestOutcome.OPEN
+    return outcome
+
+
 def describe_requests(workload: str, requests: LoadRequests, *, is_withheld: bool) -> WorkloadRequests:
     """Return the requests of a workload as the columns of ``results.requests``."""
-    requests = requests.count_rejections_as_failures()
-    operation = requests.op
-    outcome = np.full(len(operation), RequestOutcome.SUCCEEDED, dtype=np.int8)
-    outcome[requests.failed] = RequestOutcome.FAILED
-    outcome[requests.failed & (operation == "")] = RequestOutcome.DROPPED
-    outcome[requests.in_flight] = RequestOutcome.OPEN
+    outcome = classify_outcomes(requests)
     return WorkloadRequests(
         workload=workload,
         is_withheld=is_withheld,
-        operation=operation,
+        operation=requests.op,
         start_s=requests.start_s,
         end_s=np.where(requests.in_flight, np.nan, requests.end_s),
         latency_s=requests.end_s - requests.start_s,

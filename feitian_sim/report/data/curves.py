@@ -5,28 +5,28 @@ Figures and the page read :class:`RunCurves`. The console and trace files read :
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from feitian_sim.experiments.answer.incident import list_periods
-from feitian_sim.experiments.answer.requests import collect_loads, measure_after_warmup, measure_durations
+from feitian_sim.experiments.answer.requests import measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
-from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.runs.run_folder import stored_tables
-from feitian_sim.kernel.measures.columns import select
+from feitian_sim.experiments.runs.stored_requests import RequestOutcome, find_workload_requests
+from feitian_sim.kernel.measures.columns import blocks, peek, row_count, select
 from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
-from feitian_sim.kernel.measures.plugin_metrics import PluginSample
-from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, binned_kinds, with_bins
+from feitian_sim.kernel.measures.plugin_metrics import PluginSample, describe_plugin_metric
+from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, operation_rate
-from feitian_sim.report.data.latency_samples import LatencySample, trace_percentile
+from feitian_sim.report.data.latencies import Dots, place_dots, trace_percentiles
 from feitian_sim.report.data.machine_views import STATES, Changes, states
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
 from feitian_sim.report.data.run_data import read_document
@@ -35,8 +35,9 @@ from feitian_sim.report.data.series import (
     Series,
     add_sampling_error,
     counts,
+    divide_evenly,
     edges,
-    fit_edges_to_stalls,
+    find_cuts_s,
     held,
     peaks,
     step_series,
@@ -101,11 +102,15 @@ class RunCurves:
     request_rates: dict[str, Series] = field(default_factory=dict)
     achieved_per_s: dict[str, float] = field(default_factory=dict)
     byte_rates: dict[str, Series] = field(default_factory=dict)
+    #: By load, if any of its requests failed or was dropped: these requests per second, in the bins of the answers.
+    failure_rates: dict[str, Series] = field(default_factory=dict)
+    #: By load, unless the run has only histograms of its requests.
+    dots: dict[str, dict[RequestOutcome, Dots]] = field(default_factory=dict)
     #: By load: the end of its last request, whatever the outcome; the end of the run if a request was in flight then.
     active_until_s: dict[str, float] = field(default_factory=dict)
     #: By load, after the warm-up.
     latencies: dict[str, Quantiles] = field(default_factory=dict)
-    #: By load and percent: the latency over time, with a point in the middle of each window.
+    #: By load and percent: the steps of the latency over time.
     percentiles: dict[str, dict[int, Series]] = field(default_factory=dict)
     #: By load: the age of the oldest request that had not ended with the run, if it is older than a window.
     oldest_open_s: dict[str, float] = field(default_factory=dict)
@@ -131,14 +136,15 @@ def open_run(folder: Path) -> Tables:
 
 def read_run(folder: Path) -> RunCurves:
     """Return the curves of the run in ``folder``. Raises EnvironmentFailure."""
-    lookup = FactLookup(folder)
-    return reduce_run(open_run(folder), [*lookup.request_kinds(), *lookup.binned()])
+    run = open_run(folder)
+    return reduce_run(run, find_workload_requests(folder, list_histogram_cuts_s(run)))
 
 
-def reduce_run(run: Tables, request_kinds: Sequence[str]) -> RunCurves:
-    """Return the curves of a run whose requests end with facts of ``request_kinds``."""
+def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> RunCurves:
+    """Return the curves of a run. Histograms in ``workloads`` must be divided at :func:`list_histogram_cuts_s`."""
     curves = RunCurves(run.duration_s, run.warmup_s, list_triggers(run))
-    _add_loads(curves, run, request_kinds)
+    for load, requests in workloads:
+        _add_load(curves, run, load, requests)
     for metric, fact in _DURATIONS.items():
         if run.count(fact) and (sample := measure_durations(metric, run)) is not None:
             curves.durations[metric] = Quantiles.of(sample)
@@ -160,8 +166,8 @@ def reduce_run(run: Tables, request_kinds: Sequence[str]) -> RunCurves:
         aligned = align_to_samples(run, windows)
         for name, purpose in _JOB_PURPOSES.items():
             curves.job_rates[name] = step_series(aligned, [copy_rate(run, purpose, aligned)])
-    for name, values in _measure_recorded(run, windows).items():
-        curves.recorded[name] = step_series(windows, [values])
+    for name in sorted(set(run.column(PluginSample.kind, "name").tolist())):
+        curves.recorded[name] = _trace_recorded(run, name, curves.triggers)
     return curves
 
 
@@ -170,17 +176,72 @@ def _divide_run(run: Tables, count: int) -> Floats:
     return edges(run.duration_s, round_window_s(run.duration_s, count))
 
 
-def _measure_recorded(run: Tables, windows: Floats) -> dict[str, Floats]:
-    """Return the value of each recorded name in each window."""
-    values = {}
-    for name in sorted(set(run.column(PluginSample.kind, "name").tolist())):
-        samples = rows(run.columns(PluginSample.kind), name=name)
-        sums = counts(samples["time_s"], windows, samples["value"])
-        numbers = counts(samples["time_s"], windows)
+def fit_bins(duration_s: float, count: int, triggers: Sequence[Trigger], sorted_times_s: Floats | None = None) -> Floats:
+    """Return the edges of about ``count`` bins that end at the triggers, and at the stalls of the events at those times.
+
+    If the caller of the figure has chosen a width, all bins have that width.
+    """
+    return _divide_at_cuts(_find_bin_cuts_s(duration_s, triggers, sorted_times_s), count)
+
+
+def _find_bin_cuts_s(duration_s: float, triggers: Sequence[Trigger], sorted_times_s: Floats | None) -> Floats:
+    """Return the cuts at one resolution, so that all curves of a workload have the same ones."""
+    return find_cuts_s(duration_s, round_window_s(duration_s, _RATE_WINDOWS), triggers, sorted_times_s)
+
+
+def _divide_at_cuts(cuts_s: Floats, count: int) -> Floats:
+    width_s = round_window_s(cuts_s[-1], count)
+    return divide_evenly(cuts_s, width_s) if CHOSEN_WINDOW_S.get() is None else edges(cuts_s[-1], width_s)
+
+
+def list_histogram_cuts_s(run: Tables) -> list[float]:
+    """Return the edges of all bins that a workload with histograms may get."""
+    triggers = list_triggers(run)
+    bin_counts = [*_ANSWER_WINDOWS.values(), *range(_MIN_PERCENTILE_WINDOWS, _RATE_WINDOWS + 1)]
+    by_width = {round_window_s(run.duration_s, count): count for count in bin_counts}
+    bins = [fit_bins(run.duration_s, count, triggers) for count in by_width.values()]
+    cuts_s: list[float] = np.unique(np.concatenate(bins)).tolist()
+    return cuts_s
+
+
+def _fit_load_bins(requests: LoadRequests, triggers: Sequence[Trigger]) -> tuple[Floats, Floats]:
+    """Return the bin edges of a workload's rates, and those of its percentiles."""
+    count = requests.count(np.ones_like(requests.failed))
+    rate_bins = next(bins for needed, bins in _ANSWER_WINDOWS.items() if count >= needed)
+    simulated = count if requests.simulated is None else int(np.sum(requests.simulated))
+    percentile_bins = min(max(simulated // _PERCENTILE_REQUESTS, _MIN_PERCENTILE_WINDOWS), _RATE_WINDOWS)
+    answers_s = None
+    # The rows of histograms have no exact times.
+    if requests.weight is None:
+        answers_s = requests.end_s[requests.count_rejections_as_failures().answered]
+        answers_s.sort()
+    cuts_s = _find_bin_cuts_s(requests.tables.duration_s, triggers, answers_s)
+    latency_cuts_s = cuts_s.copy()
+    fixed_s = _find_bin_cuts_s(requests.tables.duration_s, triggers, None)
+    for index in np.flatnonzero(~np.isin(cuts_s, fixed_s)):
+        # Latencies count at their starts, so an idle time ends with its first request, and not with its first answer.
+        first_s = np.min(requests.start_s, where=requests.end_s >= cuts_s[index - 1], initial=cuts_s[index])
+        if cuts_s[index] - first_s < (cuts_s[index] - cuts_s[index - 1]) / 10:
+            latency_cuts_s[index] = first_s
+    return _divide_at_cuts(cuts_s, rate_bins), _divide_at_cuts(latency_cuts_s, percentile_bins)
+
+
+def _trace_recorded(run: Tables, name: str, triggers: Sequence[Trigger]) -> Series:
+    """Return the steps of a plug-in's values: the running total of a count, and otherwise the mean in each bin.
+
+    A duration describes one event, so it has a gap in a bin without any. Any other value holds until the next.
+    """
+    samples = rows(run.columns(PluginSample.kind), name=name)
+    windows = fit_bins(run.duration_s, _FINE_WINDOWS, triggers, np.sort(samples["time_s"]))
+    sums = counts(samples["time_s"], windows, samples["value"])
+    if name.endswith("_count"):
+        return step_series(windows, [np.cumsum(sums)])
+    numbers = counts(samples["time_s"], windows)
+    means = sums / np.where(numbers > 0, numbers, np.nan)
+    if describe_plugin_metric(name)[1] != "s":
         filled = np.flatnonzero(numbers)
-        means = held(windows[filled], sums[filled] / numbers[filled], windows[:-1])
-        values[name] = np.cumsum(sums) if name.endswith("_count") else means
-    return values
+        means = held(windows[filled], means[filled], windows[:-1], before=np.nan)
+    return step_series(windows, [means])
 
 
 def _reduce_steps(times_s: Floats, values: Floats, curves: RunCurves) -> Series:
@@ -194,32 +255,24 @@ def _reduce_steps(times_s: Floats, values: Floats, curves: RunCurves) -> Series:
     return step_series(steps_s, [np.fmax(window_largest(times_s, values, steps_s), held(times_s, values, steps_s[:-1]))])
 
 
-def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str]) -> None:
-    windows = {needed: _divide_run(run, count) for needed, count in _ANSWER_WINDOWS.items()}
-    # Histograms are divided at the edges of all windows that a load may get.
-    of_percentiles = [_divide_run(run, count) for count in range(_MIN_PERCENTILE_WINDOWS, _RATE_WINDOWS + 1)]
-    cuts_s = np.unique(np.concatenate([*windows.values(), *of_percentiles])).tolist()
-    for load, kinds, requests in collect_loads(run, request_kinds, cuts_s):
-        count = requests.count(np.ones_like(requests.failed))
-        is_of_pangu = _OPERATION in kinds or run.count("pangu.progress", load=load) > 0
-        if is_of_pangu or (kinds and count > 1):
-            curves.loads.append(load)
-        own = next(edges_s for needed, edges_s in windows.items() if count >= needed)
-        answered = requests.count_rejections_as_failures().answered
-        # The rows of histograms have no exact times.
-        if requests.weight is None and CHOSEN_WINDOW_S.get() is None:
-            own = fit_edges_to_stalls(own, np.sort(requests.end_s[answered]))
-        curves.request_rates[load] = trace_rate(requests, answered, own)
-        curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
-        if _OPERATION in kinds or not kinds:
-            # Requests that are shorter than a window make bytes as noisy as answers. Longer ones show their progress.
-            fine = _divide_run(run, _FINE_WINDOWS)
-            is_brief = answered.any() and np.median(requests.lasted_s(answered)) < fine[1]
-            curves.byte_rates[load] = _trace_bytes(run, load, own if is_brief else fine)
-        if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
-            curves.achieved_per_s[load] = stats.rate_per_s
-        if count > 1:
-            _add_latencies(curves, run, load, requests)
+def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests) -> None:
+    count = requests.count(np.ones_like(requests.failed))
+    has_ended = not requests.in_flight.all()
+    has_operations = with_bins(run).count(_OPERATION, load=load) > 0
+    if has_operations or run.count("pangu.progress", load=load) > 0 or (has_ended and count > 1):
+        curves.loads.append(load)
+    rate_bins, percentile_bins = _fit_load_bins(requests, curves.triggers)
+    outcomes = requests.count_rejections_as_failures()
+    curves.request_rates[load] = trace_rate(requests, outcomes.answered, rate_bins)
+    if outcomes.failed.any():
+        curves.failure_rates[load] = trace_rate(requests, outcomes.failed, rate_bins)
+    curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
+    if has_operations or not has_ended:
+        curves.byte_rates[load] = _trace_bytes(run, load, rate_bins)
+    if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
+        curves.achieved_per_s[load] = stats.rate_per_s
+    if count > 1:
+        _add_latencies(curves, run, load, requests, percentile_bins)
 
 
 def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Series:
@@ -250,30 +303,50 @@ def _confine_rates(windows: Floats, rates: Floats, start_s: float, end_s: float)
     return step_series(steps_s, [confined])
 
 
-def _trace_bytes(run: Tables, load: str, windows: Floats) -> Series:
-    windows = align_to_samples(run, windows)
+def _trace_bytes(run: Tables, load: str, rate_bins: Floats) -> Series:
+    """Return the steps of the bytes per second of a workload of Pangu.
+
+    If most bytes belong to requests that are brief beside a bin, they count with their answers, in ``rate_bins``. Longer
+    requests show their progress, which is known only at the samples.
+    """
+    done = rows(with_bins(run, rate_bins).columns(_OPERATION), load=load, ok=True)
+    if done and _are_brief(done, round_window_s(run.duration_s, _FINE_WINDOWS) / 2):
+        moved = _measure_answered_bytes_per_s(done, rate_bins)
+        return add_sampling_error(step_series(rate_bins, [moved]), done, "size_bytes")
+    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
     done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
     moved = operation_rate(run, done, rows(run.columns("pangu.progress"), load=load), windows)
     return add_sampling_error(step_series(windows, [moved]), done, "size_bytes")
 
 
-def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequests) -> None:
+def _are_brief(done: Mapping[str, Column], limit_s: float) -> bool:
+    """Return whether most bytes of these operations belong to ones that took less than ``limit_s``."""
+    is_brief = peek(done, "time_s") - peek(done, "start_s") < limit_s
+    sizes = peek(done, "size_bytes")
+    return bool(np.sum(sizes, where=is_brief) > np.sum(sizes) / 2)
+
+
+def _measure_answered_bytes_per_s(done: Mapping[str, Column], windows: Floats) -> Floats:
+    ends_s = peek(done, "time_s")
+    sizes = peek(done, "size_bytes")
+    totals = np.zeros(len(windows) - 1)
+    for block in blocks(row_count(done)):
+        totals += counts(ends_s[block], windows, sizes[block])
+    return totals / np.diff(windows)
+
+
+def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequests, windows: Floats) -> None:
     simulated = run.total(_OPERATION + BIN_SUFFIX, "simulated", load=load)
     if (durations := requests.latency(requests.open_end_s >= run.warmup_s)) is not None:
         curves.latencies[load] = Quantiles.of(durations, simulated)
     del durations  # Arrays of millions of requests are released as soon as possible.
-    count = int(simulated or len(requests.end_s)) // _PERCENTILE_REQUESTS
-    windows = _divide_run(run, min(max(count, _MIN_PERCENTILE_WINDOWS), _RATE_WINDOWS))
-    sample = LatencySample.of(requests)
-    failed = counts(sample.end_s[sample.failed], windows, sample.weights[sample.failed])
-    failed_ratios = failed / np.maximum(counts(sample.end_s, windows, sample.weights if simulated else None), 1)
-    for percent in PERCENTS:
-        series = trace_percentile(sample, windows, percent)
-        if np.isfinite(series.y).any():
-            is_bound = (failed_ratios > 1 - percent / 100) | (False if series.is_bound is None else series.is_bound)
-            curves.percentiles.setdefault(load, {})[percent] = replace(series, is_bound=is_bound & np.isfinite(series.y))
+    percentiles = trace_percentiles(requests, windows, curves.triggers)
+    if np.isfinite(percentiles[50].y).any():
+        curves.percentiles[load] = {percent: percentiles[percent] for percent in PERCENTS}
+    if requests.weight is None:
+        curves.dots[load] = place_dots(requests, curves.triggers)
     # Requests that started shortly before the end are no sign of a problem.
-    if (open_s := float(requests.lasted_s(requests.in_flight).max(initial=0.0))) > windows[1]:
+    if (open_s := float(requests.lasted_s(requests.in_flight).max(initial=0.0))) > np.diff(windows).max():
         curves.oldest_open_s[load] = open_s
 
 
@@ -347,37 +420,46 @@ def _machines(run: StoredRun) -> Iterator[Curves]:
 
 
 def _requests(run: StoredRun) -> Iterator[Curves]:
-    edges = _edges(run)
-    kinds = [*dict.fromkeys(requests.kind for requests in run.requests), *binned_kinds(run.facts)]
-    served: dict[str, Floats] = {}
-    errors, slowest, medians, in_flight = {}, {}, {}, {}
-    for load, _, requests in collect_loads(run.tables, kinds, edges.tolist()):
+    triggers = list_triggers(run.tables)
+    served: dict[str, Series] = {}
+    failed: dict[str, Series] = {}
+    slowest: dict[str, Series] = {}
+    medians: dict[str, Series] = {}
+    in_flight: dict[str, Series] = {}
+    for load, requests in run.find_workloads(list_histogram_cuts_s(run.tables)):
+        rate_bins, percentile_bins = _fit_load_bins(requests, triggers)
         outcomes = requests.count_rejections_as_failures()
-        served.update(_trace_answers(load, outcomes, edges))
-        errors[load] = trace_rate(outcomes, outcomes.failed, edges).y[:-1]
-        sample = LatencySample.of(requests)
-        medians[load] = trace_percentile(sample, edges, 50).y
-        # A request that had not ended counts at the end of the run, with its age.
-        longest_s = window_largest(requests.end_s, requests.end_s - requests.start_s, edges)
-        slowest[load] = np.fmax(longest_s, trace_percentile(sample, edges, 100).y)
-        in_flight[load] = _count_in_flight(requests, edges)
-    yield Curves("Requests served", "/s", edges[:-1], served)
-    yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
-    yield Curves("Max latency", "s", edges[:-1], slowest, is_log=True)
-    yield Curves("p50 latency", "s", edges[:-1], medians, is_log=True)
-    yield Curves("Requests in flight", "", edges[:-1], in_flight)
+        served.update(_trace_answers(load, outcomes, rate_bins))
+        if outcomes.failed.any():
+            failed[load] = trace_rate(outcomes, outcomes.failed, rate_bins)
+        percentiles = trace_percentiles(requests, percentile_bins, triggers)
+        medians[load] = percentiles[50]
+        slowest[load] = percentiles[100]
+        in_flight[load] = step_series(rate_bins, [_count_in_flight(requests, rate_bins)])
+    yield _join_steps("Requests served", "/s", served)
+    yield _join_steps("Requests failed", "/s", failed)
+    yield _join_steps("Max latency", "s", slowest, is_log=True)
+    yield _join_steps("p50 latency", "s", medians, is_log=True)
+    yield _join_steps("Requests in flight", "", in_flight)
 
 
-def _trace_answers(load: str, requests: LoadRequests, edges: Floats) -> Iterator[tuple[str, Floats]]:
-    """Yield the labels and values of a load's answers per second, and of their sampling error if there is one."""
+def _join_steps(title: str, unit: str, steps: Mapping[str, Series], *, is_log: bool = False) -> Curves:
+    """Return a plot of step curves that have different bins."""
+    times_s = np.unique(np.concatenate([[0.0], *(series.x[:-1] for series in steps.values())]))
+    values = {label: held(series.x, series.y, times_s) for label, series in steps.items()}
+    return Curves(title, unit, times_s, values, is_log)
+
+
+def _trace_answers(load: str, requests: LoadRequests, windows: Floats) -> Iterator[tuple[str, Series]]:
+    """Yield the labels and steps of a load's answers per second, and of their sampling error if there is one."""
     answered = requests.answered
-    rate = trace_rate(requests, answered, edges)
+    rate = trace_rate(requests, answered, windows)
     if requests.weight is not None and requests.simulated is not None:
         bins = {"time_s": requests.end_s, "weight": requests.weight, "simulated": requests.simulated}
         rate = add_sampling_error(rate, select(bins, answered), "weight")
     for label, values in ((load, rate.y), (f"{load}, 95 % low", rate.low), (f"{load}, 95 % high", rate.high)):
         if values is not None:
-            yield label, values[:-1]
+            yield label, Series(windows, values)
 
 
 def _count_in_flight(requests: LoadRequests, edges: Floats) -> Floats:

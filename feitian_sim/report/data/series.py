@@ -16,7 +16,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.results.statistics import CONFIDENCE
-from feitian_sim.kernel.measures.metric import Column, Durations
+from feitian_sim.kernel.measures.incident import Trigger
+from feitian_sim.kernel.measures.metric import Column
 
 Floats = npt.NDArray[np.float64]
 #: Standard errors on each side of a band of sampling error.
@@ -25,8 +26,8 @@ BAND_ERRORS = NormalDist().inv_cdf((1 + CONFIDENCE) / 2)
 MIN_BAND_RUNS = 5
 #: A pause is a stall if this many events were to be expected in it. By chance, none comes once in 500 million pauses.
 _STALL_EVENTS = 20
-#: A window is a spike if its rate is higher than that of so many windows before it.
-_SPIKE_WINDOWS = 5
+#: So many triggers get their cuts even if the run has fewer bins.
+_MIN_CUT_TRIGGERS = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +38,7 @@ class Series:
     y: Floats
     low: Floats | None = None
     high: Floats | None = None
-    #: A mask of the points that rest on too few requests, or on requests that were still waiting.
+    #: A mask of the points or steps that rest on too few requests, or on failed or unanswered ones.
     is_bound: Column | None = None
 
     @property
@@ -60,51 +61,74 @@ def edges(duration_s: float, window_s: float) -> Floats:
     return np.append(np.arange(count) * window_s, duration_s)
 
 
-def fit_edges_to_stalls(window_edges: Floats, sorted_times_s: Floats) -> Floats:
-    """Return window edges that include the start and the end of each long pause between events.
+def find_cuts_s(
+    duration_s: float, width_s: float, triggers: Sequence[Trigger], sorted_times_s: Floats | None = None
+) -> Floats:
+    """Return the times at which bins of about ``width_s`` must end: 0, the triggers, the stalls, and the duration.
 
-    With regular windows, those at both ends of a pause have some events, so the pause would look up to two windows
-    shorter than it was. Windows with events keep at least half their width. Pauses that are frequent are the rhythm of
-    the events, and change nothing.
+    A stall is a long pause between the events at ``sorted_times_s``. A bin that is much narrower than the others would
+    show mostly noise. So a trigger has no cut if it follows another within a quarter of a bin, nor has an end that is as
+    close to any cut. Triggers that outnumber the bins are a steady state, and have no cuts.
+    """
+    cuts_s = [0.0, duration_s]
+    starts_s = sorted({trigger.start_s for trigger in triggers if 0 < trigger.start_s < duration_s})
+    if len(starts_s) <= max(duration_s / width_s, _MIN_CUT_TRIGGERS):
+        for start_s in starts_s:
+            if len(cuts_s) == 2 or start_s - cuts_s[-1] >= width_s / 4:
+                cuts_s.append(start_s)
+        for end_s in sorted({trigger.end_s for trigger in triggers if trigger.end_s and trigger.end_s < duration_s}):
+            if min(abs(end_s - cut_s) for cut_s in cuts_s) >= width_s / 4:
+                cuts_s.append(end_s)
+    ordered_s = np.sort(cuts_s)
+    if sorted_times_s is None:
+        return ordered_s
+    return np.union1d(ordered_s, _find_stall_cuts_s(ordered_s, width_s, sorted_times_s))
 
-    A window that ends with its last event lacks the interval after that event. If that makes it a spike, as when events
-    come in bursts, the pause starts one usual interval later.
+
+def _find_stall_cuts_s(cuts_s: Floats, width_s: float, sorted_times_s: Floats) -> list[float]:
+    """Return the start and the end of each stall, including the times before the first and after the last event.
+
+    Pauses that are frequent are the rhythm of the events, and no stalls.
     """
     if len(sorted_times_s) < _STALL_EVENTS:
-        return window_edges
-    width_s = window_edges[1] - window_edges[0]
-    duration_s = window_edges[-1]
+        return []
+    duration_s = cuts_s[-1]
     shortest_s = max(width_s / 4, _STALL_EVENTS * duration_s / len(sorted_times_s))
     before = np.flatnonzero(np.diff(sorted_times_s) >= shortest_s)
-    if len(before) > len(window_edges) / 4:
-        return window_edges
+    if len(before) > duration_s / width_s / 4:
+        return []
     intervals_s = np.delete(np.diff(sorted_times_s), before)
     # Weighted by length, so that it is the interval between two bursts, and not within one.
     usual_s = float(np.average(intervals_s, weights=intervals_s)) if intervals_s.any() else 0.0
-    # The last event before a pause belongs to the window before it.
-    starts_s = [0.0, *(sorted_times_s[before] + 1e-9), sorted_times_s[-1] + 1e-9]
-    ends_s = [sorted_times_s[0], *sorted_times_s[before + 1], duration_s]
-    is_kept = np.ones(len(window_edges), dtype=np.bool_)
-    fitted_s = [0.0]
-    for start_s, end_s in zip(starts_s, ends_s, strict=True):
-        if start_s > 0:
-            if _ends_with_spike(window_edges, sorted_times_s, start_s):
-                start_s += usual_s
-            start_s = max(start_s, fitted_s[-1] + width_s / 2)
-        if end_s < duration_s:
-            end_s = min(end_s, duration_s - width_s / 2)
-        if end_s - start_s >= shortest_s:
-            is_kept &= np.minimum(abs(window_edges - start_s), abs(window_edges - end_s)) >= width_s / 2
-            fitted_s += [start_s, end_s]
-    return np.union1d(window_edges[is_kept], [*fitted_s, duration_s])
+    lasts_s = [-np.inf, *sorted_times_s[before], sorted_times_s[-1]]
+    nexts_s = [sorted_times_s[0], *sorted_times_s[before + 1], duration_s]
+    stall_cuts_s: list[float] = []
+    for last_s, next_s in zip(lasts_s, nexts_s, strict=True):
+        if next_s - max(last_s, 0.0) < shortest_s:
+            continue
+        # A stall starts when the next event was due, or with the trigger that came before that could be noticed.
+        start_s = cuts_s[min(np.searchsorted(cuts_s, last_s, side="right"), len(cuts_s) - 1)]
+        if start_s > 0 and start_s - last_s >= shortest_s:
+            start_s = last_s + usual_s + 1e-9
+        # The answers to a backlog come at once. They get at least half a bin, or else their rate would have no limit.
+        if stall_cuts_s:
+            start_s = max(start_s, stall_cuts_s[-1] + width_s / 2)
+        following = min(np.searchsorted(cuts_s, next_s, side="right"), len(cuts_s) - 1)
+        end_s = duration_s if next_s == duration_s else min(next_s, cuts_s[following] - width_s / 2)
+        if end_s - cuts_s[following - 1] < usual_s:
+            end_s = cuts_s[following - 1]
+        if end_s > start_s:
+            stall_cuts_s += [start_s, end_s]
+    return stall_cuts_s
 
 
-def _ends_with_spike(window_edges: Floats, sorted_times_s: Floats, end_s: float) -> bool:
-    """Return whether the last window would be a spike if the windows ended at ``end_s``."""
-    width_s = window_edges[1] - window_edges[0]
-    edges_s = np.append(window_edges[window_edges <= end_s - width_s / 2][-_SPIKE_WINDOWS - 1 :], end_s)
-    rates = np.diff(np.searchsorted(sorted_times_s, edges_s)) / np.diff(edges_s)
-    return len(rates) > 1 and bool(rates[-1] > rates[:-1].max())
+def divide_evenly(cuts_s: Floats, width_s: float) -> Floats:
+    """Return bin edges that include ``cuts_s``. Between two cuts, the bins are equally wide, and about ``width_s``."""
+    parts = [
+        np.linspace(start_s, end_s, max(1, round((end_s - start_s) / width_s)), endpoint=False)
+        for start_s, end_s in pairwise(cuts_s.tolist())
+    ]
+    return np.concatenate([*parts, cuts_s[-1:]])
 
 
 def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
@@ -125,32 +149,6 @@ def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
     """Return the window index of each timestamp. The end of the run belongs to the last window."""
     index = np.searchsorted(window_edges, times_s, side="right") - 1
     return np.clip(index, 0, len(window_edges) - 2).astype(np.int64)
-
-
-def window_percentiles(
-    times_s: Floats,
-    values: Floats,
-    window_edges: Floats,
-    percent: float,
-    weights: Column,
-    samples: Column,
-) -> Floats:
-    """The percentile of the values in each window; NaN where there are too few values.
-
-    A percentile p needs at least 1/(1-p) values: one hundred for p99. Each value counts as often as its entry in
-    ``weights``, which may be extrapolated. ``samples`` are the numbers of observations behind them, which must suffice.
-    """
-    needed = max(2, round(100 / (100 - percent)))
-    result = np.full(len(window_edges) - 1, np.nan)
-    if np.any(times_s[1:] < times_s[:-1]):
-        order = np.argsort(times_s, kind="stable")
-        times_s, values, weights, samples = times_s[order], values[order], weights[order], samples[order]
-    bounds = np.searchsorted(times_s, window_edges, side="left")
-    bounds[-1] = len(times_s)
-    for window, (first, last) in enumerate(pairwise(bounds)):
-        if np.sum(samples[first:last]) >= needed:
-            result[window] = Durations(values[first:last]).repeated(weights[first:last]).quantile(percent / 100)
-    return result
 
 
 def window_largest(times_s: Floats, values: Floats, window_edges: Floats) -> Floats:
@@ -224,28 +222,20 @@ def mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
 
 
 def average_steps(runs: Sequence[Series]) -> Series:
-    """Return the mean of step curves, up to the end of the shortest. A single run keeps its sampling error."""
-    if len(runs) == 1 and runs[0].low is not None:
-        return runs[0]
-    times_s = np.unique(np.concatenate([run.x for run in runs]))
-    times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
-    return mean_over_runs(times_s, [held(run.x, run.y, times_s) for run in runs])
+    """Return the mean of step curves, up to the end of the shortest. A single run keeps its sampling error.
 
-
-def average_windows(runs: Sequence[Series]) -> Series:
-    """Return the mean of curves that have a point in the middle of each window, at the points of the coarsest.
-
-    It is a bound where at least half of its values are. A single run keeps its sampling error.
+    The mean is a bound where at least half of its values are.
     """
     if len(runs) == 1:
         return runs[0]
-    x = min((run.x for run in runs), key=len)
-    values, bounds = [], np.zeros(len(x))
-    for run in runs:
-        nearest = np.searchsorted((run.x[:-1] + run.x[1:]) / 2, x)
-        values.append(run.y[nearest])
-        bounds += 0 if run.is_bound is None else run.is_bound[nearest]
-    return replace(mean_over_runs(x, values), is_bound=2 * bounds >= np.maximum(np.isfinite(values).sum(axis=0), 1))
+    times_s = np.unique(np.concatenate([run.x for run in runs]))
+    times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
+    values = [held(run.x, run.y, times_s) for run in runs]
+    mean = mean_over_runs(times_s, values)
+    bounds = [held(run.x, run.is_bound, times_s) for run in runs if run.is_bound is not None]
+    if not bounds:
+        return mean
+    return replace(mean, is_bound=2 * np.sum(bounds, axis=0) >= np.maximum(np.isfinite(values).sum(axis=0), 1))
 
 
 def held_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -15,11 +15,13 @@ from feitian_sim.experiments.replay.why import chosen
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
 from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.runs.stored_requests import find_workload_requests
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column, read_columns
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.series import natural_order
+from feitian_sim.runtime.load_requests import LoadRequests
 
 _AGAIN = "run the scenario again"
 #: Separators between the names in the target of a fault or in the subject of an alarm.
@@ -101,6 +103,10 @@ class StoredRun:
     def requests(self) -> list[RequestRows]:
         """The ended requests of each workload."""
         return FactLookup(self.made.folder, self.facts).requests()
+
+    def find_workloads(self, cuts_s: Sequence[float]) -> Iterator[tuple[str, LoadRequests]]:
+        """Yield the name and the requests of each row of the table of workloads. Histograms are divided at ``cuts_s``."""
+        return find_workload_requests(self.made.folder, cuts_s)
 
     @cached_property
     def roles(self) -> dict[str, list[str]]:

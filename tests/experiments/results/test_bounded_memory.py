@@ -22,9 +22,9 @@ from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.measures import columns, intervals, metric, tables
 from feitian_sim.kernel.measures.metric import Durations, Tables, measure, upper_bound
 from feitian_sim.pangu.facts.core import Operation
-from feitian_sim.report.data.curves import reduce_run
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import library
+from tests.support.report.curves import reduce_tables
 from tests.tools.benchmarks.memory import READS, TABLE_READS
 
 SCENARIO = {
@@ -179,7 +179,7 @@ def test_metrics_summary_and_figures_take_under_50_bytes_a_request(
             values = measure(library(loaded.scenario.measured), run)
             assert values[f"{kind.partition('.')[0]}.read_latency_s.p50"] == pytest.approx(0.5, abs=0.02)
             assert answer_of(loaded, folder, run, values).loads[0].total
-            assert reduce_run(run, [kind]).percentiles
+            assert reduce_tables(run, [kind]).percentiles
 
         return _peak_bytes(present)
 

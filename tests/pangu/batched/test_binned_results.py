@@ -18,13 +18,13 @@ from feitian_sim.kernel.measures.request_bins import weights, with_bins
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
-from feitian_sim.report.data.curves import reduce_run
 from feitian_sim.report.figures.drawing.builder import Layout
 from feitian_sim.runtime import segment_stats
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
 from tests.support.pangu.batched_tables import BINS, request_bins, request_tables
+from tests.support.report.curves import reduce_tables
 
 
 def _measured(tables, *prefixes):
@@ -120,15 +120,15 @@ def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
 
 def test_figures_do_not_depend_on_how_their_windows_meet_the_intervals():
     with Layout(bin_s=10).activate():
-        curves = reduce_run(request_tables(), ["pangu.operation"])
-    assert curves.percentiles["web"][50].y == pytest.approx([0.01] * 4 + [0.03] * 4 + [0.01] * 2)
+        curves = reduce_tables(request_tables(), ["pangu.operation"])
+    assert curves.percentiles["web"][50].y[:-1] == pytest.approx([0.01] * 4 + [0.03] * 4 + [0.01] * 2)
     assert curves.byte_rates["web"].y[:-1] == pytest.approx([1e4] * 4 + [9900] * 4 + [1e4] * 2, rel=0.015)
 
 
 def test_a_percentile_needs_enough_simulated_requests_however_many_they_stand_for():
     with Layout(bin_s=100).activate():
-        curves = reduce_run(request_tables([(0.0, 100.0, 0.01, 240, True, False)]), ["pangu.operation"])
-    assert [series.is_bound.tolist() for series in curves.percentiles["web"].values()] == [[False], [True]]
+        curves = reduce_tables(request_tables([(0.0, 100.0, 0.01, 240, True, False)]), ["pangu.operation"])
+    assert [series.is_bound[:-1].tolist() for series in curves.percentiles["web"].values()] == [[False], [True]]
 
 
 def test_the_warm_up_is_detected_from_the_counts_of_bins():

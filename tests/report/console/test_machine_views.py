@@ -73,7 +73,7 @@ def test_requests_to_a_cpu_have_curves(queue: Path, tmp_path: Path):
     served = next(curve for curve in curves_of(run) if curve.title == "Requests served")
     count = len(run.facts["hardware.request"]["time_s"])
     assert list(served.values) == ["requests"]
-    assert served.values["requests"].sum() * served.times_s[1] == pytest.approx(count)
+    assert served.values["requests"] @ np.diff(served.times_s, append=run.duration_s) == pytest.approx(count)
 
 
 @pytest.mark.slow
@@ -91,10 +91,11 @@ def test_curves_count_every_request_and_those_that_had_not_ended(small: Path):
     curves = {curve.title: curve for curve in curves_of(StoredRun(small))}
     results = feitian_sim.load(small)
     served = curves["Requests served"]
-    assert served.values["users"].sum() * served.times_s[1] == pytest.approx(results.table("pangu.operation").ok.sum())
+    widths_s = np.diff(served.times_s, append=100)
+    assert served.values["users"] @ widths_s == pytest.approx(results.table("pangu.operation").ok.sum())
     waiting = results.table("run.unfinished").query("load == 'users' and ends_as == 'pangu.operation'")
     assert curves["Requests in flight"].values["users"][-1] >= len(waiting) > 0
-    assert curves["Max latency"].values["users"][-1] >= 100 - waiting.start_s.min()
+    assert np.nanmax(curves["Max latency"].values["users"]) >= 100 - waiting.start_s.min() - 1e-9
     assert {label: y.max() for label, y in curves["Machines in trouble"].values.items()} == {
         "down": 1, "cut off": 3, "disk failed": 1, "under a fault": 1,
     }  # fmt: skip

@@ -60,8 +60,10 @@ def _check_record(builder: FigureBuilder, drawing: Drawing) -> None:
     assert record is not None
     assert drawing.name not in ("alarms", "job-gantt", "rollout")
     for panel, recorded in zip([panel for panel in builder.panels if panel.curves], record.panels, strict=True):
-        lines = [line for line in recorded.lines if line.style.dash != "none"]
+        lines = [line for line in recorded.lines if line.style.dash != "none" or line.is_dots]
         for curve, line in zip(panel.curves, lines, strict=True):
             assert np.allclose(curve.get_xdata(), line.series.x / record.time_scale.factor)
-            assert np.allclose(curve.get_ydata(), line.series.y / recorded.scale.factor, equal_nan=True)
+            # A dot of 0 is on the lower edge of the axis.
+            values = np.where(line.is_dots & (line.series.y == 0), recorded.limits[0], line.series.y)
+            assert np.allclose(curve.get_ydata(), values / recorded.scale.factor, equal_nan=True)
             assert (curve.get_color(), curve.get_linestyle() == "-") == (line.style.colour, line.style.dash == "-")

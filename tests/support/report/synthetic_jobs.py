@@ -8,6 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from feitian_sim.kernel.measures.tables import Column, write_columns
+from tests.support.report.synthetic_results import finish_run
 
 DURATION_S = 1800.0
 FAULT_S, LOST_S = 600.0, 630.0
@@ -46,8 +47,7 @@ def write_job_results(folder: Path, tasks: int = 40) -> Path:
     }
     for kind, columns in tables.items():
         write_columns(run / "facts" / f"{kind}.parquet", columns)
-    (run / "DONE").touch()
-    (run / "summary.json").write_text(json.dumps({"duration_s": DURATION_S, "warmup_s": 0}), encoding="utf-8")
+    finish_run(run, DURATION_S)
     return folder
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-import shutil
+from collections.abc import Sequence
 from pathlib import Path
 
 import numpy as np
@@ -90,15 +90,12 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
         if eventful:
             write_run(path, seed=run, faulty=True)
         else:
-            path.mkdir(parents=True)
-            (path / "DONE").touch()
-        (path / "summary.json").write_text(json.dumps({"duration_s": DURATION_S, "warmup_s": 60}), encoding="utf-8")
+            finish_run(path, DURATION_S, warmup_s=60)
     first = stored_tables(folder / "runs" / "base" / "run=0000", DURATION_S, warmup_s=60.0)
     summary["answer"] = Answer(timeline=build_timeline(first), warmup_s=60.0, duration_s=DURATION_S).document()
     (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
     if baseline:
         write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)
-        shutil.copy(folder / "runs" / "base" / "run=0000" / "summary.json", folder / "runs" / "baseline" / "run=0000")
     return folder
 
 
@@ -117,7 +114,17 @@ def write_run(folder: Path, seed: int, faulty: bool) -> None:
         tables["pangu.at_risk"] = {"time_s": changes_s, "since_s": changes_s, "groups": np.array([4000, 0])}
     for kind, columns in tables.items():
         write_columns(folder / "facts" / f"{kind}.parquet", columns)
-    (folder / "DONE").write_text("", encoding="utf-8")
+    finish_run(folder, DURATION_S, warmup_s=60, workloads=("ingest", "serve"))
+
+
+def finish_run(folder: Path, duration_s: float, *, warmup_s: float = 0, workloads: Sequence[str] = ()) -> None:
+    """Write the record of a run whose table of workloads has these rows."""
+    (folder / "facts").mkdir(parents=True, exist_ok=True)
+    metrics = {f"workloads.requests_count[{workload}]": 1 for workload in workloads}
+    summary = {"run": 0, "digest": "", "events": 0, "metrics": metrics, "at_most": {}}
+    summary |= {"duration_s": duration_s, "warmup_s": warmup_s}
+    (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
+    (folder / "DONE").write_text("\n" + json.dumps({"facts": 0, "cpu_seconds": 0, "wall_seconds": 0}), encoding="utf-8")
 
 
 def _operations(chance: np.random.Generator, faulty: bool) -> dict[str, Column]:

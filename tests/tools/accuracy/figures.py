@@ -20,6 +20,7 @@ from itertools import pairwise
 import numpy as np
 import pandas as pd
 
+from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES
 from feitian_sim.kernel.measures.metric import Floats, Tables
 from feitian_sim.kernel.measures.shortfall import find_shortfall
@@ -259,12 +260,24 @@ def _check_request_rates(figure: str, requests: pd.DataFrame, lines: Lines) -> I
                 break
 
 
+def _attribute(start_s: Floats, end_s: Floats | float, onsets_s: Sequence[float]) -> Floats:
+    for onset_s in onsets_s:
+        start_s = np.where((start_s < onset_s) & (onset_s <= end_s), onset_s, start_s)
+    return start_s
+
+
 def _check_latencies(
     requests: pd.DataFrame, failures: Sequence[str] | None, lines: Lines, tables: Tables
 ) -> Iterator[Finding]:
     has_drops = tables.count("workloads.dropped") + tables.count("workloads.dropped_batch") > 0
+    onsets_s = [trigger.start_s for trigger in list_triggers(tables)]
+    unfinished = _read_frame(tables, "run.unfinished")
     for (panel, label), series in lines.items():
         own = requests[requests["load"] == panel]
+        open_s = np.zeros(0)
+        if not unfinished.empty:
+            waits = unfinished[unfinished["load"] == panel]
+            open_s = _attribute(np.repeat(waits["start_s"].to_numpy(), waits["count"]), np.inf, onsets_s)
         if own.empty or tables.count("workloads.request", load=panel):
             continue
         if not (answers := _read_frame(tables, "workloads.regular_answer")).empty:
@@ -274,12 +287,17 @@ def _check_latencies(
         from_s, until_s, latency_s, count, ok = (
             own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
         )
-        edges_s = np.append(2 * series.x[0] * np.arange(len(series.x)), np.inf)
+        # A request belongs to its start, or to the last trigger that it met.
+        from_s, until_s = (_attribute(end_s - latency_s, end_s, onsets_s) for end_s in (from_s, until_s))
+        if "simulated" not in own:
+            from_s = until_s = _attribute(own["start_s"].to_numpy(), own["time_s"].to_numpy(), onsets_s)
         assert series.is_bound is not None
-        for (start_s, end_s), shown_s, is_bound in zip(pairwise(edges_s), series.y, series.is_bound, strict=True):
+        for (start_s, end_s), shown_s, is_bound in zip(pairwise(series.x), series.y, series.is_bound, strict=False):
             overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
-            if np.isfinite(shown_s) and count[inside & failed].any() and not count[overlaps & ~failed].any():
+            lost = count[inside & failed].sum()
+            waiting = np.count_nonzero((open_s >= start_s) & (open_s < end_s))
+            if np.isfinite(shown_s) and lost > waiting and not count[overlaps & ~failed].any():
                 yield "the latency figure has a value where nothing succeeded", f"{panel} {label} from {start_s:g} s"
                 return
             if np.isnan(shown_s):
@@ -287,12 +305,11 @@ def _check_latencies(
             else:
                 slowest_s = np.max(latency_s[inside & ok], initial=0.0)
                 slower = (ok | failed) & (np.where(failed, np.maximum(latency_s, slowest_s), latency_s) > 1.001 * shown_s)
-                faster, total = ok & (latency_s < 0.999 * shown_s), count[overlaps].sum()
+                faster, total = ok & (latency_s < 0.999 * shown_s), count[overlaps].sum() + waiting
                 is_wrong = count[inside & slower].sum() > (1 - share) * total + 2
                 # A bound also counts the requests that still wait.
                 is_wrong |= not (has_drops or is_bound) and count[inside & faster].sum() > share * total + 2
             if is_wrong:
-                lost = count[inside & failed].sum()
                 problem = "leaves out failed requests" if lost else "shows a wrong percentile"
                 detail = f"{panel} {label} from {start_s:g} s is {shown_s:.4g} s; {lost} of {count[inside].sum()} failed"
                 yield f"the latency figure {problem}", detail

@@ -13,9 +13,11 @@ from typing import Any, cast
 from unittest.mock import patch
 
 from feitian_sim.experiments.answer import answer
+from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.studies.study import Point
-from feitian_sim.report.data.curves import Curves, curves_of, reduce_run
+from feitian_sim.kernel.measures.incident import Timeline
+from feitian_sim.report.data.curves import Curves, curves_of
 from feitian_sim.report.data.series import Series
 from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.data.variants import Variants
@@ -26,6 +28,7 @@ from feitian_sim.report.figures.study import overlays
 from feitian_sim.report.figures.study.catalogue import OVERLAYS
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
+from tests.support.report.curves import collect_workloads, reduce_tables
 
 
 class _Sink:
@@ -65,6 +68,7 @@ def collect_lines(result: RunResult, figure: str) -> dict[tuple[str, str], Serie
     """Return the lines of a figure by panel and label, as in its CSV file; empty if the figure is omitted."""
     tables, recorder, draw = result.tables, _Recorder(), unwrap(FIGURES[figure])
     data: Any = SimpleNamespace(runs=(tables,), baseline=None, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
+    data.timeline = Timeline(triggers=list_triggers(tables))
     if figure in ("throughput", "latency"):
         return _record_overlays(result, [Point(())], [figure])[figure].lines
     if figure == "recovery":
@@ -88,7 +92,7 @@ def _build_lookup(result: RunResult) -> FactLookup:
 def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str]) -> dict[str, _Recorder]:
     """Draw the figures that runs and studies share. The run stands for each of ``points``."""
     lookup, variants = _build_lookup(result), Variants(Path())
-    runs = [reduce_run(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
+    runs = [reduce_tables(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
     vars(variants).update(
         points=points,
         _list_runs=lambda _: [Path()],
@@ -118,7 +122,9 @@ def collect_curves(result: RunResult) -> dict[str, Curves]:
     run, tables = StoredRun.__new__(StoredRun), result.tables
     run.facts = {kind: dict(tables.columns(kind)) for kind in result.facts.kinds()}
     run.tables, run.duration_s, run.warmup_s = tables, tables.duration_s, tables.warmup_s
-    run.requests = _build_lookup(result).requests()
+    lookup = _build_lookup(result)
+    run.requests = lookup.requests()
+    vars(run).update(find_workloads=partial(collect_workloads, tables, [*lookup.request_kinds(), *lookup.binned()]))
     return {curves.title: curves for curves in curves_of(run)}
 
 

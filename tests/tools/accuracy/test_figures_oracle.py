@@ -41,8 +41,8 @@ def test_right_figures_have_no_finding(reads):
         (overlays, "average_steps", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
         (overlays, "average_steps", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
         (traffic, "growth", lambda y: np.full_like(y, y.mean()), "the traffic figure exceeds the counters"),
-        (curves, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
-        (curves, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
+        (overlays, "average_steps", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
+        (overlays, "average_steps", lambda y: y / 2, "the latency figure shows a wrong percentile"),
     ],
 )
 def test_a_distorted_curve_is_found(reads, monkeypatch, module, function, distort, cause):

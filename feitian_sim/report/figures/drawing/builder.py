@@ -77,6 +77,8 @@ _LEGEND_CHARACTERS = 48
 _LABELS_IN = 0.7
 #: The length of a line of the label of a panel that is one of several.
 _LABEL_CHARACTERS = 18
+#: The hollow markers of a step curve are limited to one in each of so many parts of the axis.
+_MAX_BOUND_MARKERS = 80
 
 #: Ticks of a logarithmic axis as plain numbers: 0.01, 1, 1000.
 PLAIN = FuncFormatter(lambda value, _: f"{value:g}")
@@ -244,10 +246,51 @@ class Panel:
         self.builder.note(self, label, series)
         if series.is_bound is not None and series.is_bound.any():
             hollow: dict[str, Any] = {"marker": "o", "markersize": 2.8, "markerfacecolor": "white", "linestyle": "none"}
-            self.axes.plot(x[series.is_bound], y[series.is_bound], color=series_style.colour, mew=0.6, zorder=4, **hollow)
+            marked = np.flatnonzero(series.is_bound)
+            marked_x = x[marked]
+            if steps:
+                # In the middle of a step. A mean over runs has many narrow steps, whose markers would hide the line.
+                marked_x = (marked_x + x[np.minimum(marked + 1, len(x) - 1)]) / 2
+                firsts = np.unique(marked_x // (x[-1] / _MAX_BOUND_MARKERS), return_index=True)[1]
+                marked = marked[firsts]
+                marked_x = marked_x[firsts]
+            self.axes.plot(marked_x, y[marked], color=series_style.colour, mew=0.6, zorder=4, **hollow)
             self.builder.mark_hollow("bound: few requests, or failures")
             self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
+
+    def dots(self, name: str, label: str, series: Series, series_style: SeriesStyle) -> None:
+        """Draw a mark for each event, and record it. ``name`` is for the CSV file, and ``label`` for the legend.
+
+        Call it after the y axis has its limits. A value of 0 is on the lower edge, even if the axis is logarithmic.
+        """
+        is_plain = series_style.marker == "."
+        look: dict[str, Any] = {
+            "color": series_style.colour,
+            "linestyle": "none",
+            "marker": "o" if is_plain else series_style.marker,
+            "markeredgewidth": 0 if is_plain else 0.6,
+            "markerfacecolor": series_style.colour if is_plain else "none",
+        }
+        (line,) = self.axes.plot(
+            series.x / self.x_scale.factor,
+            np.where(series.y > 0, series.y / self.y_scale.factor, self.axes.get_ylim()[0]),
+            markersize=1.7 if is_plain else 3.2,
+            alpha=0.55 if is_plain else 0.9,
+            zorder=3 if is_plain else 4,
+            label=name,
+            **look,
+        )
+        self.entries.setdefault(label, Line2D([], [], markersize=3.2, **look))
+        self.min_named = 1
+        self.curves.append(line)
+        self.lines.append(TimeLine(label=label, series=series, style=series_style, steps=False, is_dots=True))
+        self.builder.note(self, name, series)
+
+    def rename(self, label: str, shown: str) -> None:
+        """Give a line another label in the legend. It keeps its name in the CSV file."""
+        self.entries = {shown if old == label else old: artist for old, artist in self.entries.items()}
+        self.lines = [replace(line, label=shown) if line.label == label else line for line in self.lines]
 
     def record(self) -> TimePanel:
         """Return the lines that were drawn, with the label, unit and scale of the y axis."""

@@ -23,6 +23,8 @@ class TimeLine:
     style: SeriesStyle
     #: Whether each value holds until the next time.
     steps: bool
+    #: Whether each point is one event, such as a request.
+    is_dots: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

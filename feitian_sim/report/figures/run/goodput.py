@@ -9,8 +9,9 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import peek, row_count, select
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.measures.request_bins import weights, with_bins
+from feitian_sim.report.data.curves import fit_bins
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, add_sampling_error, counts, edges, fit_edges_to_stalls, step_series
+from feitian_sim.report.data.series import Floats, add_sampling_error, counts, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -23,7 +24,7 @@ from feitian_sim.report.figures.drawing.style import (
     paper_style,
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
-from feitian_sim.report.figures.drawing.units import CHOSEN_WINDOW_S, REQUESTS_PER_S, round_window_s
+from feitian_sim.report.figures.drawing.units import REQUESTS_PER_S
 
 #: The facts that end the requests of each service, from the top layer down.
 _REQUESTS = {
@@ -69,11 +70,11 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _choose_windows(data: RunData, kind: str) -> Floats:
-    """Return the edges of the bins. By default, those of a single run are fitted to its stalls."""
-    windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
-    if len(data.runs) > 1 or CHOSEN_WINDOW_S.get() is not None or not (ended := _of_loads(data.runs[0], kind)):
-        return windows
-    return fit_edges_to_stalls(windows, np.sort(peek(ended, "time_s")[peek(ended, "error") == ""]))
+    """Return the edges of the bins. Those of a single run also end at its stalls."""
+    answers_s = None
+    if len(data.runs) == 1 and (ended := _of_loads(data.runs[0], kind)):
+        answers_s = np.sort(peek(ended, "time_s")[peek(ended, "error") == ""])
+    return fit_bins(data.duration_s, _WINDOWS, data.timeline.triggers, answers_s)
 
 
 def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:

@@ -9,6 +9,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.spans import add_strips, create_strip, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_axis import time_scale
+from feitian_sim.report.figures.run import request_panels
 from feitian_sim.report.figures.run.loads import RunVariants
 from feitian_sim.report.figures.run.redundancy import levels, redundancy_panel
 from feitian_sim.report.figures.run.repair import repair_panel, repaired
@@ -17,6 +18,8 @@ from feitian_sim.report.figures.study import overlays
 #: The height of a panel of lines, and the height that the time axis takes from the panels, in inches.
 _PANEL_IN = 1.1
 _AXIS_IN = 0.3
+#: The height of a panel of dots, which often spans several decades.
+_DOTS_IN = 1.6
 #: With more workloads, their latency is only in the figure ``latency``.
 _MAX_LOADS_WITH_LATENCY = 2
 
@@ -32,9 +35,12 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     has_levels = has_repair and bool(levels(data))
     throughputs = {} if find_shortfall(shortfalls, *THROUGHPUTS) else overlays.collect_throughput(variants)
     latencies = {}
+    dots = {}
     if 0 < len(throughputs) <= _MAX_LOADS_WITH_LATENCY and find_shortfall(shortfalls, *LATENCIES) is None:
-        latencies = {f"latency of {load}": curves for load, curves in overlays.collect_latency(variants).items()}
-    heights_in = [_PANEL_IN] * (has_levels + has_repair + len(throughputs) + len(latencies))
+        dots = request_panels.collect_dots(variants)
+        percentiles = overlays.collect_latency(variants)
+        latencies = {f"latency of {load}": curves for load, curves in percentiles.items() if load not in dots}
+    heights_in = [_PANEL_IN] * (has_levels + has_repair + len(throughputs) + len(latencies)) + [_DOTS_IN] * len(dots)
     strips = list_strips(data.timeline, data.duration_s)
     if not strips and not heights_in:
         strips = [create_strip(trigger.kind, trigger, data.duration_s) for trigger in data.timeline.triggers]
@@ -52,7 +58,11 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         if has_repair:
             repair_panel(builder, data)
         overlays.draw_step_panels(builder, variants, throughputs)
+        request_panels.add_failure_rates(builder, variants)
         if latencies:
             overlays.draw_latency_panels(builder, variants, latencies)
+        request_panels.draw_dot_panels(builder, variants, dots)
     caption = "How the systems reacted, and what the workloads got." if throughputs else "How the systems reacted."
+    if dots:
+        caption += " Requests that a fault interrupts are drawn at the fault."
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery", caption + variants.describe_runs())

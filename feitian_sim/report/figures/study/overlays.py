@@ -19,7 +19,7 @@ from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.metric import Column
 from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
 from feitian_sim.report.data.curves import PERCENTS, SHARES, Quantiles, RunCurves
-from feitian_sim.report.data.series import Floats, Series, average_steps, average_windows, mean_over_runs
+from feitian_sim.report.data.series import Floats, Series, average_steps, mean_over_runs
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, choose_styles, paper_style
@@ -99,7 +99,7 @@ def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
     return is_marked
 
 
-def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
+def limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
     """Fit an axis to the lines. Bands are cut off: they can be many times as wide."""
     values = values_s[values_s > 0] / (panel.x_scale if which == "x" else panel.y_scale).factor
     if len(values) and values.max() > LOG_RANGE * values.min():
@@ -108,7 +108,8 @@ def _limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -
         panel.axes.set(**{f"{which}lim": (0, 1.1 * values.max(initial=0) or 1)})
 
 
-def _scale_durations(values_s: Floats) -> Scale:
+def scale_durations(values_s: Floats) -> Scale:
+    """Return the unit of an axis of these durations."""
     low_s, high_s = np.min(values_s, where=values_s > 0, initial=np.max(values_s)), float(np.max(values_s))
     return latency((low_s * high_s) ** 0.5) if high_s > LOG_RANGE * low_s else scale_of("s", high_s)
 
@@ -151,23 +152,28 @@ def draw_step_panels(builder: FigureBuilder, variants: Variants, panels: Mapping
     means = {
         name: {point: average_steps(runs) for point, runs in curves.items()} for name, (_, _, curves) in panels.items()
     }
-    largest = {name: max(float(series.y.max()) for series in means[name].values()) for name in panels}
+    largest = {name: max(map(_find_peak, means[name].values())) for name in panels}
     for name, (label, unit, _) in panels.items():
         others = [largest[other] for other, (_, other_unit, _) in panels.items() if other_unit == unit]
         panel = _add_time_panel(builder, variants, name, share_scale(unit, largest[name], max(others)), label)
         _draw_steps(panel, variants, means[name])
 
 
+def _find_peak(series: Series) -> float:
+    """Return the largest value of a line that may have gaps, without its band."""
+    return Series(series.x, series.y).largest
+
+
 def _draw_steps(panel: Panel, variants: Variants, means: Mapping[Point, Series]) -> None:
     scale = panel.y_scale
     if scale == PERCENT:
         means = {point: _limit_to_whole(series) for point, series in means.items()}
-    largest = max(float(series.y.max()) for series in means.values())
+    largest = max(map(_find_peak, means.values()))
     for number, (point, series) in enumerate(means.items()):
         line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
         _space_markers(line, series.x, (number + 0.5) / len(means))
     top = min(1.3 * largest, max(series.largest for series in means.values()))
-    bottom = min(0.0, *(float(series.y.min()) for series in means.values()))
+    bottom = min(0.0, *(float(np.nanmin(series.y, initial=0.0)) for series in means.values()))
     panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
 
 
@@ -228,7 +234,7 @@ def draw_latency(variants: Variants, layout: Layout) -> Drawing | Omitted:
     builder, names, note = _start(variants, layout, list(loads))
     with paper_style():
         draw_latency_panels(builder, variants, {load: loads[load] for load in names})
-    caption = "Latency of requests by their end time. In a gap, none succeeded."
+    caption = "Latency of requests by their start time. In a gap, none succeeded."
     return finish_over_time(builder, variants, "latency", "Latency", caption + note)
 
 
@@ -255,7 +261,7 @@ def collect_latency(variants: Variants) -> dict[str, LatencyCurves]:
         load: LatencyCurves(
             load=load,
             percentiles={
-                (point, percent): average_windows([run[percent] for run in runs])
+                (point, percent): average_steps([run[percent] for run in runs])
                 for point, runs in by_variant.items()
                 for percent in percents
             },
@@ -267,7 +273,7 @@ def collect_latency(variants: Variants) -> dict[str, LatencyCurves]:
 
 def draw_latency_panels(builder: FigureBuilder, variants: Variants, panels: Mapping[str, LatencyCurves]) -> None:
     """Add panels of latency over time, all in the same unit."""
-    scale = _scale_durations(np.concatenate([latencies.values_s for latencies in panels.values()]))
+    scale = scale_durations(np.concatenate([latencies.values_s for latencies in panels.values()]))
     for name, latencies in panels.items():
         panel = _add_time_panel(builder, variants, name, scale, f"latency of {latencies.load}")
         _draw_percentiles(panel, variants, latencies)
@@ -280,15 +286,14 @@ def _draw_percentiles(panel: Panel, variants: Variants, latencies: LatencyCurves
         if len(variants.shown) <= _MAX_VARIANTS_WITH_MEDIAN:
             style = replace(style, dash=SOLID if percent == 50 else DOTTED)
         if not variants.axes and style.colour == BLUE:
-            # A dot shows a window between two idle ones.
-            style = replace(style, colour=BLUE if percent == 50 else VERMILLION, marker=".")
+            style = replace(style, colour=BLUE if percent == 50 else VERMILLION, dash=SOLID)
         label = f"p{percent}, {variants.format_values(point)}" if len(variants.shown) > 1 else f"p{percent}"
-        line = panel.line(label, series, style)
+        line = panel.line(label, series, style, steps=True)
         if variants.axes:
             _space_markers(line, series.x, (number + 0.5) / len(curves))
     if latencies.open_s:
         panel.open_mark("oldest unanswered", _find_span(variants).duration_s, latencies.open_s, VERMILLION)
-    _limit_durations(panel, "y", latencies.values_s)
+    limit_durations(panel, "y", latencies.values_s)
 
 
 @with_few_variants
@@ -368,7 +373,7 @@ def _draw_distributions(
         name: np.concatenate([series.x[is_tail | (series.y <= 0.99)] for series, _ in curves.values()])
         for name, curves in traced.items()
     }
-    scale = _scale_durations(np.concatenate(list(shown_s.values())))
+    scale = scale_durations(np.concatenate(list(shown_s.values())))
     with paper_style():
         for name, curves in traced.items():
             x_label, y_label, _ = panels[name]
@@ -379,7 +384,7 @@ def _draw_distributions(
                 is_marked = _space_markers(line, np.log(series.y) if is_tail else series.y, (number + 0.5) / len(curves))
                 is_marked[-1] = True
                 panel.mark_bounds(line, is_bound & is_marked)
-            _limit_durations(panel, "x", shown_s[name])
+            limit_durations(panel, "x", shown_s[name])
             panel.axes.set_xlabel(f"{x_label} ({panel.x_scale.unit})")
             if is_tail:
                 panel.set_logarithmic("y", min(10, *(70 * series.y[-1] for series, _ in curves.values())), 100)
@@ -474,12 +479,12 @@ def draw_latency_throughput(variants: Variants, layout: Layout) -> Drawing | Omi
                     x = np.array([achieved[load][point] for point in points])
                     curves[label] = _trace_percentile(x, [samples[load][point] for point in points], int(share))
             values_s = np.concatenate([series.y for series, _ in curves.values()])
-            panel = builder.panel(name, _PER_S, _scale_durations(values_s), f"p{percent} latency")
+            panel = builder.panel(name, _PER_S, scale_durations(values_s), f"p{percent} latency")
             for label, (series, is_bound) in curves.items():
                 # No band: beyond saturation the throughput stays or falls, so a band would fold.
                 line = panel.line(label or name, series, styles[label], spread="whiskers")
                 panel.mark_bounds(line, is_bound)
-            _limit_durations(panel, "y", values_s)
+            limit_durations(panel, "y", values_s)
             panel.axes.set(xlabel=f"throughput of {load} (req/s)", xlim=(0, 1.05 * max(achieved[load].values()) or 1))
     caption = f"Latency against successful requests per second, at each value of {along.key}."
     return builder.finish("latency-throughput", "Latency against throughput", caption + note)

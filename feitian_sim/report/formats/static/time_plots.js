@@ -16,6 +16,9 @@ const MIN_DRAG_PX = 5;
 const MIN_ZOOM_S = 1e-3;
 const MAX_TOOLTIP_LINES = 12; // With more lines, the tooltip has only the panel under the pointer.
 const MAX_TOOLTIP_SPANS = 6;
+const DOTS_HEIGHT = 1.7; // A panel of dots is so many times as high as the others.
+const DOT_REACH_PX = 4; // The hover shows the highest dot within this distance of its time.
+const MIN_BOUND_GAP_PX = 9; // Between the hollow markers of a step curve.
 const NULL_EXPAND = 2; // For uPlot.join: a gap also covers the times that only other lines have.
 
 /** The colours of style.py that console.css defines for both themes. */
@@ -31,6 +34,14 @@ const THEME_COLOURS = {
   "#333333": "--c6",
 };
 const BASELINE_GREY = "#9A9A9A";
+
+/** The marks of dots as SVG paths around the origin, by their names in matplotlib. Only the plain dot is filled. */
+const DOT_PATHS = {
+  ".": "M-1.6 0a1.6 1.6 0 1 0 3.2 0a1.6 1.6 0 1 0-3.2 0",
+  x: "M-3-3L3 3M-3 3L3-3",
+  "^": "M0-3.5L3.5 3H-3.5Z",
+  "|": "M0-4V4",
+};
 
 const DARK_PREFERENCE = matchMedia("(prefers-color-scheme: dark)");
 
@@ -77,6 +88,12 @@ function createEntry(line, label) {
   path.style.stroke = chooseColour(line);
   path.style.strokeWidth = width + 0.4;
   path.style.strokeDasharray = dash.join(" ");
+  if (line.dotMarker) {
+    path.setAttribute("d", DOT_PATHS[line.dotMarker]);
+    path.setAttribute("transform", "translate(10 4)");
+    path.style.strokeWidth = 1.3;
+    path.style.fill = line.dotMarker === "." ? chooseColour(line) : "none";
+  }
   key.append(path);
   return create("span", "tp-entry", key, label);
 }
@@ -320,7 +337,29 @@ function paintSpans(chart, figure) {
   ctx.restore();
 }
 
-/** Paint hollow markers on lower bounds, and dots on the values that no line reaches. */
+/** Paint a mark for each event of a line of dots. A value of 0 is on the lower edge, even on a logarithmic axis. */
+function paintDots(chart, line, panel, figure) {
+  const { ctx, bbox } = chart;
+  const [start, end] = getRange(figure);
+  const path = new Path2D(DOT_PATHS[line.dotMarker]);
+  const isPlain = line.dotMarker === ".";
+  const bottom = bbox.top + bbox.height;
+  ctx.save();
+  ctx.fillStyle = ctx.strokeStyle = chooseColour(line);
+  ctx.globalAlpha = isPlain ? 0.55 : 0.9;
+  ctx.lineWidth = 1.2;
+  line.times.forEach((time, index) => {
+    const value = line.values[index];
+    const y = value > 0 ? chart.valToPos(placeValue(value, panel), "y", true) : bottom;
+    if (time < start || time > end || y > bottom) return;
+    ctx.setTransform(uPlot.pxRatio, 0, 0, uPlot.pxRatio, chart.valToPos(time, "x", true), y);
+    if (isPlain) ctx.fill(path);
+    else ctx.stroke(path);
+  });
+  ctx.restore();
+}
+
+/** Paint dots, hollow markers on lower bounds, and markers on the values that no line reaches. */
 function paintMarkers(chart, panel, figure) {
   const { ctx } = chart;
   const [start, end] = getRange(figure);
@@ -330,12 +369,19 @@ function paintMarkers(chart, panel, figure) {
   ctx.lineWidth = 1.25 * uPlot.pxRatio;
   for (const line of panel.lines) {
     if (isDimmed(line, panel, figure)) continue;
+    if (line.dotMarker) {
+      paintDots(chart, line, panel, figure);
+      continue;
+    }
     const colour = chooseColour(line);
+    let lastLeft = -Infinity;
     line.values.forEach((value, index) => {
-      const time = line.times[index];
+      const time = line.steps ? (line.times[index] + (line.times[index + 1] ?? line.times[index])) / 2 : line.times[index];
       const isBound = line.bounds.has(index);
       const isAlone = !line.steps && line.values[index - 1] == null && line.values[index + 1] == null;
       if (value === null || time < start || time > end || !(isBound || isAlone || !line.hasStroke)) return;
+      if (line.steps && placeTime(time, figure) - lastLeft < MIN_BOUND_GAP_PX) return;
+      lastLeft = placeTime(time, figure);
       const y = chart.valToPos(placeValue(value, panel), "y", true);
       ctx.beginPath();
       ctx.arc(chart.valToPos(time, "x", true), y, (isBound ? 2.6 : 1.4) * uPlot.pxRatio, 0, 2 * Math.PI);
@@ -372,6 +418,7 @@ function listSeries(panel, figure) {
   const bandPercent = panel.lines.length > 2 ? 10 : 18;
   const baselines = panel.lines.filter((line) => line.colour === BASELINE_GREY);
   for (const line of new Set([...baselines, ...panel.lines])) {
+    if (line.dotMarker) continue;
     const colour = chooseColour(line);
     const { width, dash } = measureStroke(line);
     const add = (column, style) => {
@@ -388,18 +435,29 @@ function listSeries(panel, figure) {
       dash: dash.map((length) => length * uPlot.pxRatio),
     });
   }
+  if (!tables.length) {
+    // uPlot draws no axes without a series.
+    tables.push([[figure.start, figure.end], [0, 0]]);
+    series.push({ points: { show: false }, stroke: "transparent" });
+  }
   return { data: uPlot.join(tables, tables.map(() => [0, NULL_EXPAND])), series, bands };
 }
 
-function choosePlotHeight(figure) {
+function weighPanel(panel) {
+  return panel.lines.some((line) => line.dotMarker) ? DOTS_HEIGHT : 1;
+}
+
+function choosePlotHeight(panel, figure) {
   const count = figure.panels.length;
-  const room = (FIGURE_PX - figure.rows.offsetHeight - 2 * TIME_AXIS_PX) / count - HEADING_PX - 2 * PADDING_PX;
-  return Math.max(MIN_PLOT_PX, Math.min(Math.round(room), MAX_PLOT_PX[count - 1] ?? MAX_PLOT_PX.at(-1)));
+  const total = FIGURE_PX - figure.rows.offsetHeight - 2 * TIME_AXIS_PX - count * (HEADING_PX + 2 * PADDING_PX);
+  const room = total / figure.panels.reduce((sum, other) => sum + weighPanel(other), 0);
+  const height = Math.max(MIN_PLOT_PX, Math.min(room, MAX_PLOT_PX[count - 1] ?? MAX_PLOT_PX.at(-1)));
+  return Math.round(weighPanel(panel) * height);
 }
 
 function createChart(panel, figure, parent) {
   const isLast = panel === figure.panels.at(-1);
-  const plotHeight = choosePlotHeight(figure);
+  const plotHeight = choosePlotHeight(panel, figure);
   const axis = AXES[panel.axis];
   const [lowest, high] = panel.limits.map((limit) => limit / panel.scale.factor);
   const values = panel.lines.flatMap((line) => line.values).filter((value) => value !== null);
@@ -471,7 +529,8 @@ function drawPanel(panel, index, figure) {
   const remarks = [unitName, panel.axis === "linear" ? "" : "log scale"].filter(Boolean);
   const unit = create("span", "tp-unit", remarks.length ? ` (${remarks.join(", ")})` : "");
   const legend = create("div", "tp-legend");
-  const isExplained = panel.lines.length === 1 || listLabels(panel) === listLabels(figure.panels[index - 1]);
+  const isSingleLine = panel.lines.length === 1 && !panel.lines[0].dotMarker;
+  const isExplained = isSingleLine || listLabels(panel) === listLabels(figure.panels[index - 1]);
   if (!isExplained) legend.append(...panel.lines.map((line) => createLegendEntry(line, figure)));
   const title = create("div", "tp-title", panel.label, unit);
   const element = create("div", "tp-panel", create("div", "tp-heading", title, legend));
@@ -532,8 +591,20 @@ function zoomToSelection(chart) {
 
 // Hover
 
+/** Return the index of the highest dot near a time, or -1. */
+function findDot(line, time, figure) {
+  const [start, end] = getRange(figure);
+  const reach = (DOT_REACH_PX * (end - start)) / getPlotWidth(figure);
+  let found = -1;
+  line.times.forEach((other, index) => {
+    if (Math.abs(other - time) <= reach && (found < 0 || line.values[index] > line.values[found])) found = index;
+  });
+  return found;
+}
+
 /** Return the index of the point that a line shows at a time: the step that holds, or the nearest point. Else -1. */
-function findPoint(line, time) {
+function findPoint(line, time, figure) {
+  if (line.dotMarker) return findDot(line, time, figure);
   const { times } = line;
   const before = times.findLastIndex((other) => other <= time);
   if (line.steps) return time > times.at(-1) ? -1 : before;
@@ -552,7 +623,7 @@ function createCursor(time, figure) {
 function markTime(time, panel, figure) {
   panel.marks.append(createCursor(time, figure));
   for (const line of panel.lines) {
-    const index = findPoint(line, time);
+    const index = findPoint(line, time, figure);
     if (line.values[index] == null) continue;
     const left = placeTime(line.steps ? time : line.times[index], figure);
     const top = panel.chart.valToPos(placeValue(line.values[index], panel), "y");
@@ -564,7 +635,7 @@ function markTime(time, panel, figure) {
 
 /** Return a line's value at a time, with its band, and with the time of its point if that is another. */
 function createReading(line, time, panel, figure) {
-  const index = findPoint(line, time);
+  const index = findPoint(line, time, figure);
   const value = line.values[index];
   if (value == null) return create("div", "tp-reading tp-remark", "no value");
   const text = (line.bounds.has(index) ? "≥ " : "") + formatValue(value, panel);
@@ -594,6 +665,7 @@ function fillTooltip(time, hovered, figure) {
     const isSingle = panel.lines.length === 1;
     if (!isSingle) tooltip.append(create("div", "tp-group", panel.label));
     for (const line of panel.lines) {
+      if (line.dotMarker && findDot(line, time, figure) < 0) continue;
       const reading = createReading(line, time, panel, figure);
       Object.assign(reading.dataset, { panel: panel.name, series: line.label });
       const entry = createEntry(line, isSingle ? panel.label : line.label);
@@ -618,7 +690,7 @@ function moveTooltip(event, figure) {
 function findPointedTime(event, panel, figure) {
   const pointed = panel.chart.posToVal(event.clientX - panel.chart.over.getBoundingClientRect().left, "x");
   const [start, end] = getRange(figure);
-  const nearest = panel.lines.map((line) => line.times[findPoint(line, pointed)]);
+  const nearest = panel.lines.map((line) => line.times[findPoint(line, pointed, figure)]);
   const times = nearest.filter((time) => time >= start && time <= end);
   if (times.length && !panel.lines.some((line) => line.steps)) {
     return times.sort((first, second) => Math.abs(first - pointed) - Math.abs(second - pointed))[0];
