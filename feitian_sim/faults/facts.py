@@ -23,6 +23,18 @@ class FaultEnded(Fact):
     target: str
 
 
+@fact("faults.role_targeted", canonical=False)
+class RoleTargeted(Fact):
+    """The scenario chooses the targets of a fault by ``role``; emitted at each injection.
+
+    ``position`` is ``leader``, ``follower``, or empty for any process of the role.
+    """
+
+    fault: str
+    role: str
+    position: str
+
+
 @fact("faults.absorbed")
 class FaultAbsorbed(Fact):
     """A fault was injected on ``target`` without effect, for ``reason``."""

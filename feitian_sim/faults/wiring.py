@@ -9,7 +9,15 @@ from functools import partial
 from pathlib import Path
 
 from feitian_sim.faults.cluster_names import machine_of, process_name
-from feitian_sim.faults.facts import FaultAbsorbed, FaultEnded, FaultStarted, SeverityDrawn, TraceDropped, TraceRead
+from feitian_sim.faults.facts import (
+    FaultAbsorbed,
+    FaultEnded,
+    FaultStarted,
+    RoleTargeted,
+    SeverityDrawn,
+    TraceDropped,
+    TraceRead,
+)
 from feitian_sim.faults.fault import Fault, Target, When
 from feitian_sim.faults.fault_context import ApplicationFinders, FaultContext, GuestFinders, Undo
 from feitian_sim.faults.kinds.messages import MessageFault
@@ -334,6 +342,8 @@ class InstalledFault:
             return
         for option, value in severity.items():
             self._sim.emit(SeverityDrawn(self.id, target, option, float(value)))
+        self._emit_role()
+        self._context.datacenter.transfer_meter.read_followed()
         self._sim.emit(FaultStarted(self.id, self._kind, target))
         self._context.injecting = self.id
         held_ns = lasting if duration_ns is None else duration_ns
@@ -354,7 +364,14 @@ class InstalledFault:
         elif held_ns is not None:
             self._sim.call_later(held_ns, end)
 
+    def _emit_role(self) -> None:
+        target = getattr(self._fault, "target", None)
+        if isinstance(target, Target) and target.named_role is not None:
+            position = "leader" if target.leader else "follower" if target.follower else ""
+            self._sim.emit(RoleTargeted(self.id, target.named_role, position))
+
     def _end(self, target: str, undo: Undo | None, then: Callable[[], None] | None) -> None:
+        self._context.datacenter.transfer_meter.read_followed()
         self._sim.emit(FaultEnded(self.id, self._kind, target))
         if undo is not None:
             undo()

@@ -338,6 +338,18 @@ class ProcessEnded(Fact):
     reason: str
 
 
+@fact("fuxi.work_interrupted", canonical=False)
+class WorkInterrupted(Fact):
+    """A worker has died during a work item, whenever its master learns of that.
+
+    For a job, ``piece`` is ``task/instance/attempt``, with the number of the task.
+    """
+
+    machine: str
+    app: str
+    piece: str
+
+
 @fact("fuxi.worker_ready", canonical=False, detail=True)
 class WorkerReady(Fact):
     """A worker is ready, ``start_ns`` after it was requested.

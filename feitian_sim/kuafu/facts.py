@@ -70,6 +70,13 @@ class ServiceTotals(Fact):
     abandoned: int
 
 
+@fact("kuafu.workload_retry", canonical=False)
+class WorkloadRetry(Fact):
+    """A request of a workload to ``service`` gets another attempt. The retries of other clients have no fact."""
+
+    service: str
+
+
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
     """Error totals of the processes that run one faulty software release, over the whole run.

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from feitian_sim.kernel import Simulation
+from feitian_sim.kuafu.facts import WorkloadRetry
+
 #: Name of the project's top-level package.
 _PROJECT = __name__.partition(".")[0]
 
@@ -39,10 +42,11 @@ class Method:
 class ServiceCounters:
     """Running totals of all clients and servers of one service (``pangu``, ``ots`` ...), for its overload metrics.
 
-    Get them once with ``Endpoint.counters(service)``. Clients add to ``operations`` and ``retries``. Servers call
-    ``IncomingCall.shed()``. Kuafu counts ``abandoned`` by itself.
+    Get them once with ``Endpoint.counters(service)``. Clients add to ``operations``, and call :meth:`count_retry`.
+    Servers call ``IncomingCall.shed()``. Kuafu counts ``abandoned`` by itself.
     """
 
+    service: str = ""
     #: Operations that clients have started, and their attempts after the first.
     operations: int = 0
     retries: int = 0
@@ -50,3 +54,9 @@ class ServiceCounters:
     shed: int = 0
     #: Requests that a server executed and answered after their caller had stopped waiting.
     abandoned: int = 0
+
+    def count_retry(self, sim: Simulation, *, is_of_workload: bool) -> None:
+        """Count an attempt after the first. That of a workload's client is also a fact."""
+        self.retries += 1
+        if is_of_workload:
+            sim.trace(WorkloadRetry, self.service)

@@ -213,7 +213,7 @@ class Kuafu:
 
     def counters(self, service: str) -> ServiceCounters:
         """Return the running totals of a service, such as ``ots``."""
-        return self._counters.get(service) or self._counters.setdefault(service, ServiceCounters())
+        return self._counters.get(service) or self._counters.setdefault(service, ServiceCounters(service))
 
     def errors_of(self, release: Release) -> ReleaseErrors:
         """Return the error counters of a software release."""

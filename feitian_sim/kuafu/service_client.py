@@ -112,7 +112,9 @@ class ServiceCaller:
         retry: ClientPolicyConfig | None = None,
         prefers_own_zone: bool = True,
         service: str = "",
+        is_of_workload: bool = False,
     ) -> None:
+        self._is_of_workload = is_of_workload
         self._counters = endpoint.counters(service) if service else ServiceCounters()
         self._prefers_own_zone = prefers_own_zone
         self._endpoint = endpoint
@@ -189,7 +191,8 @@ class ServiceCaller:
             error = call.error or CallError("unavailable", call.target, "the circuit breaker is open")
             endpoint.owner.call_later(max(0, min(FAIL_FAST_NS, call.until_ns - now_ns)), call.failed, error)
             return
-        self._counters.retries += call.attempts > 0
+        if call.attempts:
+            self._counters.count_retry(endpoint.sim, is_of_workload=self._is_of_workload)
         call.attempts += 1
         if call.address:
             address = call.address

@@ -25,6 +25,7 @@ from feitian_sim.pangu.client.progress import ProgressMeter
 from feitian_sim.pangu.columns import Column, constant, counted, picked
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.extents import Extent, dataset_extents
+from feitian_sim.pangu.facts.core import MOVE, REPAIR, REPAIR_READ
 from feitian_sim.pangu.facts.trace import DrainStatus
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.namespace import dataset_path
@@ -80,6 +81,7 @@ class PanguCell:
     def __init__(self, context: CellContext, config: PanguConfig, service_files: datasets.Ints | None = None) -> None:
         self._sim = sim = context.sim
         self._datacenter = datacenter = context.datacenter
+        datacenter.transfer_meter.follow(REPAIR, REPAIR_READ, MOVE)
         self._kuafu = context.kuafu
         if config.block_file.write_cpu:
             for request in (WriteBlocks, ForwardBlocks):

@@ -308,5 +308,5 @@ def test_a_fault_states_its_severity_and_the_role_of_its_target(tmp_path):
     assert list(feitian_sim.run(scenario, output=tmp_path).triggers["text"]) == [
         "disk r1/m0/d0 is slow (factor = 20)",
         "network-delay on r1/m0/nic (delay = 1ms to 5ms)",
-        "machine r0/m0 crashes (leader of nuwa.server)",
+        "machine r0/m0 crashes (Nuwa leader)",
     ]

@@ -14,7 +14,7 @@ from pydantic import TypeAdapter
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
 from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.answer.loads import LoadResult, measure_loads, withhold_copy_times
+from feitian_sim.experiments.answer.loads import LoadResult, list_called_systems, measure_loads, withhold_copy_times
 from feitian_sim.experiments.answer.notes import list_load_values
 from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.answer.simulated_share import list_sampled_loads
@@ -49,6 +49,8 @@ class Answer:
     loads: tuple[LoadResult, ...] = ()
     #: The rows of the Summary, in order. The metrics of the results have their values.
     summary: tuple[SummaryValue, ...] = ()
+    #: The names of the systems that the workloads call, in the order of the workloads.
+    called_systems: tuple[str, ...] = ()
     #: The size of the cluster, such as ``5 racks x 4 machines``.
     cluster: str = ""
     #: The disks, the redundancy and the placement policy, as phrases; none without Pangu.
@@ -76,6 +78,11 @@ class Answer:
     def has_many_segments(self) -> bool:
         """Whether the segments are too many to be listed."""
         return len(self.timeline.segments) > MAX_SEGMENTS
+
+    @property
+    def has_only_jobs(self) -> bool:
+        """Whether there are workloads, and all of them submit jobs."""
+        return bool(self.loads) and all(load.noun == "job" for load in self.loads)
 
     def document(self) -> dict[str, Any]:
         """Serialize the findings as the ``answer`` entry of summary.json, without the segments, which follow from it."""
@@ -132,6 +139,7 @@ def answer_of(
         timeline=timeline,
         loads=loads,
         summary=tuple(entry for entry in summary if not find_shortfall(shortfalls, entry.name)),
+        called_systems=list_called_systems(scenario, tables),
         cluster=describe_cluster(scenario.cluster),
         storage=describe_storage(scenario),
         is_batched=bool(list_batched(scenario)),

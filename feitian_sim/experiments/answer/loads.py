@@ -81,7 +81,7 @@ def measure_loads(
             results.append(LoadResult(name, is_withheld=True))
             continue
         if (requests := find_requests(name)) is None:
-            results.append(LoadResult(name, has_requests=False))
+            results.append(LoadResult(name, has_requests=False, noun=nouns.get(op, "request")))
             continue
         measured = measure(requests, timeline.segments, groups)
         del requests  # Only one load's requests are in memory at a time.
@@ -99,6 +99,22 @@ def measure_loads(
             )
         )
     return tuple(results)
+
+
+def list_called_systems(scenario: Scenario, run: Tables) -> tuple[str, ...]:
+    """Return the names of the systems to which the workloads send their requests, in the order of the workloads.
+
+    A built-in kind calls the first system that it needs. A user's own kind calls those that record its requests.
+    """
+    needs = {kind.name: kind.needs for kind in load_kinds(scenario.used)}
+    called: list[str] = []
+    for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
+        kind = getattr(load, "kind", "")
+        if kind in needs:
+            called += needs[kind][:1]
+        else:
+            called += [system.name for system in scenario.used if run.count(f"{system.name}.operation", load=name)]
+    return tuple(dict.fromkeys(called))
 
 
 def list_load_metrics(loads: Sequence[LoadResult]) -> dict[str, float]:

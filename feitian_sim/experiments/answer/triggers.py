@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -10,6 +11,7 @@ from operator import attrgetter
 from types import SimpleNamespace
 
 from feitian_sim.experiments.answer.failure_domains import FailureDomains, WholeDomains
+from feitian_sim.experiments.answer.text import get_system_name
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.severity import format_severity
 from feitian_sim.kernel.measures.incident import Effect, Trigger
@@ -51,6 +53,17 @@ _NAMES = {
     "network-partition": "network partition",
     "add": "{} added",
 }
+#: What follows the role in the name of a fault, with one target and with several. Any other kind follows as it is.
+_ROLE_VERBS = {
+    "machine-crash": ("crashes", "crash"),
+    "machine-loss": ("lost", "lost"),
+    "machine-slow": ("slow", "slow"),
+    "process-kill": ("killed", "killed"),
+    "process-pause": ("paused", "paused"),
+    "process-slow": ("slow", "slow"),
+}
+#: The last parts of the names of roles that add nothing to ``Nuwa leader`` or ``RDS follower``.
+_ELECTED_ROLES = ("server", "master", "agent")
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +78,8 @@ class Window:
     is_permanent: bool = field(default=False, compare=False)
     #: Its entry in the scenario.
     fault: str = field(default="", compare=False)
+    #: The role by which the scenario has chosen the target, such as ``Nuwa leader``; empty if there is none.
+    role: str = field(default="", compare=False)
 
 
 def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
@@ -72,6 +87,7 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     ends_s: defaultdict[tuple[str, str], deque[float]] = defaultdict(deque)
     for ended in iterate_facts(run, "faults.ended"):
         ends_s[ended.fault, ended.target].append(ended.time_s)
+    roles = {row.fault: _name_role(row.role, row.position) for row in iterate_facts(run, "faults.role_targeted")}
     windows = []
     for started in _iterate_starts(run, trigger_times.FAULT_STARTED):
         own_ends_s = ends_s[started.fault, started.target]
@@ -79,8 +95,36 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
         end_s = duration_s if is_permanent else started.start_s
         if own_ends_s:
             end_s = own_ends_s.popleft()
-        windows.append(Window(started.kind, started.target, started.start_s, end_s, is_permanent, started.fault))
+        window = Window(
+            kind=started.kind,
+            target=started.target,
+            start_s=started.start_s,
+            end_s=end_s,
+            is_permanent=is_permanent,
+            fault=started.fault,
+            role=roles.get(started.fault, ""),
+        )
+        windows.append(window)
     return tuple(windows)
+
+
+def name_role_fault(kind: str, role: str, target_count: int = 1) -> str:
+    """Return the name of a fault on ``Window.role``, such as ``Nuwa leader killed`` or ``RDS primary crashes``."""
+    if kind not in _ROLE_VERBS:
+        return f"{role}: {kind.replace('-', ' ')}"
+    singular, plural = _ROLE_VERBS[kind]
+    if target_count == 1:
+        return f"{role} {singular}"
+    roles = f"{role.removesuffix('y')}ies" if re.search("[^b]y$", role) else f"{role}s"
+    return f"{target_count:,} {roles} {plural}"
+
+
+def _name_role(role: str, position: str) -> str:
+    """Return a role such as ``rds.primary`` in words. ``position`` is ``leader``, ``follower`` or empty."""
+    system, _, part = role.partition(".")
+    if position and part in _ELECTED_ROLES:
+        part = ""
+    return " ".join(filter(None, [get_system_name(system), part.replace("_", " "), position]))
 
 
 def list_triggers(
@@ -89,7 +133,7 @@ def list_triggers(
     """Return the triggers in order of their starts. A fault or an operation is one with all its targets at an instant.
 
     ``descriptions``: by full name, the text for a target of a fault that has one. ``faults``: those of the scenario,
-    from which a text takes the severity of a fault and the role of its target.
+    from which a text takes the severity of a fault.
     """
     domains = FailureDomains(run)
     triggers = [
@@ -140,18 +184,11 @@ def _describe(kind: str, targets: Sequence[str], whole: WholeDomains | None) -> 
     return (plural if names[1:] else singular).format(subject)
 
 
-def _list_details(fault: Fault) -> list[str]:
-    """Return what the facts of a fault do not say: the role for which its target was chosen, and its severity."""
-    target = getattr(fault, "target", None)
-    roles = {position: getattr(target, position, None) for position in ("leader", "follower")}
-    return [*(f"{position} of {role}" for position, role in roles.items() if role), *format_severity(fault)]
-
-
 def _list_faults(
     run: Tables, descriptions: Mapping[str, str], faults: Sequence[Fault], domains: FailureDomains
 ) -> Iterator[Trigger]:
-    details = {
-        fault.name or f"f{position}-{short_kind(getattr(fault, 'kind', type(fault).__name__))}": _list_details(fault)
+    severities = {
+        fault.name or f"f{position}-{short_kind(getattr(fault, 'kind', type(fault).__name__))}": format_severity(fault)
         for position, fault in enumerate(faults)
     }
     injections: defaultdict[tuple[str, str, float], list[Window]] = defaultdict(list)
@@ -163,9 +200,10 @@ def _list_faults(
         whole = domains.find_whole(targets)
         text = _describe(kind, [descriptions.get(target, target) for target in targets], whole)
         end_s = max(window.end_s for window in windows)
-        if details.get(name):
-            text += f" ({', '.join(details[name])})"
-        short_name = _name(kind, targets, whole)
+        role = windows[0].role
+        if details := list(filter(None, [role, *severities.get(name, ())])):
+            text += f" ({', '.join(details)})"
+        short_name = name_role_fault(kind, role, len(set(targets))) if role else _name(kind, targets, whole)
         yield _create_trigger(Effect.FAULT, kind, name=short_name, text=text, start_s=start_s, end_s=end_s)
 
 

@@ -85,7 +85,10 @@ class ServiceClient:
         app: str,
         config: ServiceClientConfig,
         service: str = "fuxi",
+        *,
+        is_of_workload: bool = False,
     ) -> None:
+        self._is_of_workload = is_of_workload
         self._endpoint = endpoint
         self.sim = endpoint.sim
         self.owner = endpoint.owner
@@ -167,7 +170,7 @@ class ServiceClient:
             requested.pause_ns = pause_ns
             self.sim.starts(self.name_attempt(requested.key), f"a request to {self._app} is being retried")
             self.retries += 1
-            self._counters.retries += 1
+            self._counters.count_retry(self.sim, is_of_workload=self._is_of_workload)
             self.owner.call_later(pause_ns, self._recheck if error is None else self._request, requested)
             return
         if error is None:

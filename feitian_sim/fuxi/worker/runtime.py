@@ -15,6 +15,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.facts import WorkInterrupted
 from feitian_sim.fuxi.messages import Ack, Probe
 from feitian_sim.fuxi.permissions import NOTIFY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
@@ -181,8 +182,14 @@ class WorkerRuntime:
             self.sim.emit(WorkStarted(*self._names(worker), _named(piece)))
         if worker.context is None:
             worker.context = RunningWorker(self, worker)
+            assert worker.owner is not None, worker
+            worker.owner.on_death(partial(self._emit_interrupted, worker))
         worker.context.begin(work)
         work.start(worker.context, partial(self._done, worker, piece))
+
+    def _emit_interrupted(self, worker: WorkerProcess) -> None:
+        if worker.piece is not None:
+            self.sim.trace(WorkInterrupted, self.machine.name, worker.app.name, _named(worker.piece))
 
     def _done(self, worker: WorkerProcess, piece: Any, ok: bool, reason: str, output: Any) -> None:
         if worker.piece != piece or worker.owner is None or not worker.owner.alive:

@@ -54,6 +54,7 @@ class Flow:
         "limit_bytes_per_s",
         "machines",
         "number",
+        "on_end",
         "owner",
         "path",
         "place",
@@ -114,6 +115,8 @@ class Flow:
         #: The links on its path where small requests may meet it.
         self.shared: list[SharedLink] = []
         self.stall: Timer | None = None
+        #: An observer, called when the flow has ended for any reason. It must not schedule anything.
+        self.on_end: Callable[[], object] | None = None
 
     def cause_label(self) -> tuple[str, ...]:
         """Return the label that identifies this transfer in a causal chain."""
@@ -147,14 +150,23 @@ class Flow:
         """
         if self.active and (self.owner is None or self.owner.alive):
             self._engine.drop(self)
+            self._notify_observer()
 
     def owner_died(self) -> None:
         """End the flow because its owner died."""
         if self.active:
             self._engine.drop(self)
+            self._notify_observer()
+
+    def _notify_observer(self) -> None:
+        on_end = self.on_end
+        self.on_end = None
+        if on_end is not None:
+            on_end()
 
     def notify_done(self) -> None:
         """Notify the process that started the flow that all bytes are delivered."""
+        self._notify_observer()
         if self.owner is None or self.owner.deferred is None:
             self._on_done(self)
         else:
@@ -162,6 +174,7 @@ class Flow:
 
     def notify_failed(self, reason: str) -> None:
         """Notify the process that started the flow that the flow has failed."""
+        self._notify_observer()
         if self.owner is None or self.owner.deferred is None:
             self._on_fail(self, reason)
         else:

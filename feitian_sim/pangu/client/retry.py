@@ -11,7 +11,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.kuafu.client_policy import FAIL_FAST_NS
 from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.client.progress import OperationProgress
-from feitian_sim.pangu.facts.core import ClientPaused
+from feitian_sim.pangu.facts.core import SERVICES, ClientPaused
 
 _OPEN = "the circuit breaker is open"
 #: One for each replica of a chunk. More failures in a row are not those of single replicas.
@@ -159,7 +159,7 @@ class RetryState:
         pause_ns = self._policy.pause_ns(self._sim.now, self._until_ns, self._failures, self._pause_ns, streak=streak)
         if pause_ns is None:
             raise self._time_out(reason)
-        self._counters.retries += 1
+        self._counters.count_retry(self._sim, is_of_workload=self._load not in ("", SERVICES))
         return pause_ns
 
     def _time_out(self, reason: str) -> PanguError:

@@ -262,9 +262,10 @@ class Redundancy(Fact):
 
 @fact("pangu.redundancy_changed", canonical=False)
 class RedundancyChanged(Fact):
-    """The counts of :class:`Redundancy` at ``since_ns``, when replicas were lost between two samples.
+    """The counts of :class:`Redundancy` from ``since_ns`` on, at each change of the degraded chunks.
 
-    The batched model emits them at each change of the cluster.
+    The rows of one change start with ``missing`` = 0, and may omit the other counts that are 0. The batched model emits
+    them at each change of the cluster, but not at each repair.
     """
 
     since_ns: int

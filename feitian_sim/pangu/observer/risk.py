@@ -21,7 +21,7 @@ from feitian_sim.pangu.reachability import Reachability
 
 
 class RiskObserver:
-    """Emits :class:`AtRisk` and :class:`Unserved` for one cluster.
+    """Emits :class:`AtRisk`, :class:`RedundancyChanged` and :class:`Unserved` for one cluster.
 
     ``stores`` and ``daemons``: the replicas and the process of each chunk server, by machine index. ``state()``: the
     current metadata.
@@ -52,10 +52,11 @@ class RiskObserver:
         self._unserved = 0
         self._was_blocked = False
         self._counts = (0, 0)
-        self._missing = 0
+        # By the number of missing replicas, from 1: the chunks at the last evaluation, unless there were none.
+        self._degraded_by_level: dict[int, int] = {}
         #: Whether any chunk was missing a replica at the last evaluation.
         self.at_risk = False
-        self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved)))
+        self._is_wanted = any(map(sim.facts.wants, (AtRisk, RedundancyChanged, Unserved)))
         datacenter.on_change(self._note_machine)
         if self._is_wanted:
             for kind in (MasterReady, MasterStopped):
@@ -97,15 +98,18 @@ class RiskObserver:
         if since_ns is None or not self._is_wanted:
             return
         shortfall = self.count.shortfall(self._state())
-        degraded = sum(shortfall.by_level[1:])
+        by_level = shortfall.by_level
+        degraded = sum(by_level[1:])
         self.at_risk = degraded > 0
         if (degraded, shortfall.critical) != self._counts:
             self._counts = degraded, shortfall.critical
             self._sim.emit(AtRisk(since_ns, *self._counts))
-        if shortfall.missing > self._missing:
-            for missing, chunks in enumerate(shortfall.by_level):
+        degraded_by_level = {missing: chunks for missing, chunks in enumerate(by_level) if missing and chunks}
+        if degraded_by_level != self._degraded_by_level:
+            self._degraded_by_level = degraded_by_level
+            self._sim.emit(RedundancyChanged(since_ns, 0, by_level[0]))
+            for missing, chunks in degraded_by_level.items():
                 self._sim.emit(RedundancyChanged(since_ns, missing, chunks))
-        self._missing = shortfall.missing
         if shortfall.unreadable != self._unserved:
             self._unserved = shortfall.unreadable
             self._sim.emit(Unserved(since_ns, self._unserved))

@@ -71,7 +71,10 @@ def build_report(folder: Path) -> Report:
         run = results.tables(0)
         scope = " in run 0" if results.runs > 1 else ""
         sections += _describe_first_run(data, results, run, scope)
-        tiles += list_workload_tiles(data.answer, scope)
+        called_titles = [get_system_title(name) for name in data.answer.called_systems]
+        called_tiles = [tile for title in called_titles for tile in tiles if tile.group == title]
+        other_tiles = [tile for tile in tiles if tile.group not in called_titles]
+        tiles = [*called_tiles, *list_workload_tiles(data.answer, scope), *other_tiles]
         diagnostics += list_warnings(data.answer, run, results.metrics, scope)
     return Report(
         title=data.name,

@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.experiments.answer.answer import MAX_SEGMENTS
-from feitian_sim.experiments.answer.triggers import fault_windows
+from feitian_sim.experiments.answer.triggers import Window, fault_windows, name_role_fault
 from feitian_sim.experiments.results.confinement import child, output_file, write_file
 from feitian_sim.experiments.results.ownership import CONSOLE_FILE
 from feitian_sim.experiments.results.reader import Results
@@ -130,6 +130,12 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
     return _about(run) | packed | {"notices": notices, "block": block}
 
 
+def _describe_fault(fault: Window) -> list[object]:
+    """Return the kind, the target, the start and the end of a fault, and its name if it was aimed at a role."""
+    names = [name_role_fault(fault.kind, fault.role)] if fault.role else []
+    return [fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s), *names]
+
+
 def _about(run: StoredRun) -> dict[str, Any]:
     data = RunData(run.results.directory)
     faults = fault_windows(run.tables, run.duration_s)
@@ -155,7 +161,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "zones": list(run.zones.items()),
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
-        "faults": [[fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s)] for fault in faults],
+        "faults": [_describe_fault(fault) for fault in faults],
         "cuts": [_instant(time_s) for time_s in cuts_s[1:]] if len(cuts_s) <= MAX_SEGMENTS else [],
         "alarms": _alarms(run),
         "plots": [_plot(curves) for curves in curves_of(run)],

@@ -1,18 +1,24 @@
 """Byte rates over time, for figures and the console: differences of sampled totals, like the hardware's own traffic.
 
 The start and end of an operation do not say when its bytes moved: it may have waited through an outage. So no rate is
-reconstructed from them, and no window is shorter than the sampling interval.
+reconstructed from them, and no window is shorter than the sampling interval. The exception is Pangu's copies in the
+explicit model, whose totals are also recorded when copies start and end.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
 
 import numpy as np
 
 from feitian_sim.kernel.measures.columns import blocks, peek
+from feitian_sim.kernel.measures.intervals import Interval, merged
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.report.data.series import Floats, held, window_of
+
+#: The time in which copies run is divided into at least this many windows, however short it is.
+_MIN_COPY_WINDOWS = 10
 
 
 def _sample_times_s(run: Tables, windows: Floats) -> Floats:
@@ -41,8 +47,33 @@ def copy_rate(run: Tables, purpose: str, windows: Floats) -> Floats:
     """Return the bytes per second in each window that moved for a purpose of ``hardware.transferred``."""
     times_s = _sample_times_s(run, windows)
     if samples := rows(run.columns("hardware.transferred"), purpose=purpose):
-        return _differentiate(times_s, held(samples["time_s"], samples["bytes"], times_s + 1e-6), windows)
+        times_s = np.union1d(times_s, samples["time_s"])
+        return _differentiate(times_s, held(samples["time_s"], samples["bytes"], times_s + 1e-10), windows)
     return _differentiate(times_s, np.zeros(len(times_s)), windows)
+
+
+def fit_windows_to_copies(run: Tables, purposes: Sequence[str], cuts_s: Sequence[float], max_width_s: float) -> Floats:
+    """Return the edges of windows for Pangu's copies in the explicit model, which do not depend on the samples.
+
+    Windows end where copying starts and stops, and at ``cuts_s``. They are equally wide in between.
+    """
+    active: list[Interval] = []
+    for purpose in purposes:
+        if totals := rows(run.columns("hardware.transferred"), purpose=purpose):
+            has_moved = np.diff(totals["bytes"]) > 0
+            active += zip(
+                totals["time_s"][:-1][has_moved].tolist(), totals["time_s"][1:][has_moved].tolist(), strict=True
+            )
+    active = merged(active)
+    width_s = min(max_width_s, sum(end_s - start_s for start_s, end_s in active) / _MIN_COPY_WINDOWS)
+    edges_s = [0.0, run.duration_s]
+    # A pause that is shorter than a window does not end a stretch of copying.
+    for start_s, padded_end_s in merged([(start_s, end_s + width_s) for start_s, end_s in active]):
+        end_s = padded_end_s - width_s
+        inner_cuts_s = sorted(cut_s for cut_s in cuts_s if start_s < cut_s < end_s)
+        for first_s, last_s in pairwise([start_s, *inner_cuts_s, end_s]):
+            edges_s += np.linspace(first_s, last_s, max(1, round((last_s - first_s) / width_s)) + 1).tolist()
+    return np.unique(np.round(edges_s, 9))
 
 
 def _sum_finished(facts: Mapping[str, Column], times_s: Floats) -> Floats:

@@ -25,7 +25,7 @@ from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
 from feitian_sim.kernel.measures.plugin_metrics import PluginSample, describe_plugin_metric
 from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
-from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, operation_rate
+from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, fit_windows_to_copies, operation_rate
 from feitian_sim.report.data.latencies import Dots, place_dots, trace_percentiles
 from feitian_sim.report.data.machine_views import STATES, Changes, states
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
@@ -54,8 +54,8 @@ if TYPE_CHECKING:
 SHARES: Floats = np.array(sorted({round(share, 12) for share in (*np.linspace(0, 1, 101), *1 - np.logspace(-2, -7, 51))}))
 #: The percentiles of the latency that are drawn over time.
 PERCENTS = (50, 99)
-#: The number of windows of a rate, of a rate with little noise, and of a level.
-_RATE_WINDOWS, _FINE_WINDOWS, _LEVEL_WINDOWS = 60, 120, 240
+#: The number of windows of a rate, and of a rate with little noise.
+_RATE_WINDOWS, _FINE_WINDOWS = 60, 120
 #: The number of windows of a load's answers, by the number of requests that it needs.
 _ANSWER_WINDOWS = {12_000: _FINE_WINDOWS, 600: _RATE_WINDOWS, 0: 15}
 #: The requests in a window of percentiles, of which a p99 needs a hundred, and the minimum number of such windows.
@@ -148,9 +148,10 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
     for metric, fact in _DURATIONS.items():
         if run.count(fact) and (sample := measure_durations(metric, run)) is not None:
             curves.durations[metric] = Quantiles.of(sample)
-    levels = trace_redundancy(run)
+    levels = trace_redundancy(run).thin()
     if len(levels.times_s):
-        curves.missing["chunks"] = _reduce_steps(levels.times_s, levels.total, curves)
+        steps_s = np.union1d(levels.times_s[levels.times_s < run.duration_s], [0.0, run.duration_s])
+        curves.missing["chunks"] = step_series(steps_s, [held(levels.times_s, levels.total, steps_s[:-1])])
     usage = run.columns("fuxi.usage")
     windows = _divide_run(run, _RATE_WINDOWS)
     # By the totals: short jobs may fall between all samples.
@@ -244,17 +245,6 @@ def _trace_recorded(run: Tables, name: str, triggers: Sequence[Trigger]) -> Seri
     return step_series(windows, [means])
 
 
-def _reduce_steps(times_s: Floats, values: Floats, curves: RunCurves) -> Series:
-    """Return the steps of a curve, or else its maximum in windows. These start at the faults, unless there are many."""
-    starts_s = times_s[np.diff(values, prepend=0) != 0]
-    if len(starts_s) > _LEVEL_WINDOWS:
-        faults_s = np.unique([trigger.start_s for trigger in curves.triggers])
-        windows = np.linspace(starts_s[0], starts_s[-1], _LEVEL_WINDOWS)
-        starts_s = windows if len(faults_s) > _LEVEL_WINDOWS else np.union1d(windows, faults_s)
-    steps_s = np.union1d(starts_s[starts_s < curves.duration_s], [0.0, curves.duration_s])
-    return step_series(steps_s, [np.fmax(window_largest(times_s, values, steps_s), held(times_s, values, steps_s[:-1]))])
-
-
 def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests) -> None:
     count = requests.count(np.ones_like(requests.failed))
     has_ended = not requests.in_flight.all()
@@ -281,12 +271,23 @@ def trace_rate(requests: LoadRequests, chosen: Column, windows: Floats) -> Serie
     return step_series(windows, [ended / np.diff(windows)])
 
 
+def choose_copy_windows(run: Tables, purposes: Sequence[str]) -> Floats:
+    """Return the edges of the windows of Pangu's copies. The batched model knows their bytes only at its samples."""
+    windows = _divide_run(run, _FINE_WINDOWS)
+    if run.count("pangu.placed"):
+        return align_to_samples(run, windows)
+    if CHOSEN_WINDOW_S.get() is not None:
+        return windows
+    cuts_s = [time_s for trigger in list_triggers(run) for time_s in (trigger.start_s, trigger.end_s) if time_s]
+    return fit_windows_to_copies(run, purposes, cuts_s, windows[1])
+
+
 def trace_repair(run: Tables) -> Series:
     """Return the steps of the bytes per second that repairs wrote."""
-    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+    windows = choose_copy_windows(run, ["repair"])
     rates = copy_rate(run, "repair", windows)
     repairs = [period for period in list_periods(run, "pangu") if period.effect is Effect.REPAIR]
-    if not repairs or CHOSEN_WINDOW_S.get() is not None:
+    if not repairs or not run.count("pangu.placed") or CHOSEN_WINDOW_S.get() is not None:
         return step_series(windows, [rates])
     start_s = min(period.start_s for period in repairs)
     end_s = max(period.end_s or run.duration_s for period in repairs)
@@ -482,11 +483,11 @@ def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, 
 
 
 def _storage(run: StoredRun) -> Iterator[Curves]:
-    at_s, levels = trace_redundancy(run.tables)
+    at_s, levels = trace_redundancy(run.tables).thin()
     short = {f"{level} missing": chunks for level, chunks in levels.items()}
     is_coded = run.columns("pangu.space", "coded_bytes")[0].any()
     yield Curves(_SHORT_STRIPES if is_coded else _SHORT_CHUNKS, "", at_s, short)
-    edges = align_to_samples(run.tables, _edges(run))
+    edges = choose_copy_windows(run.tables, ["repair", "move"])
     # A piece is made of several others: much more is read than is restored.
     purposes = {"repairs": "repair", "moves": "move", "read for repairs": "repair-read"}
     rates = {label: copy_rate(run.tables, purpose, edges) for label, purpose in purposes.items()}

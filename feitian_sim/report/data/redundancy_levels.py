@@ -1,4 +1,7 @@
-"""The chunks that miss replicas over time: the samples, and the exact instants of losses and of full redundancy."""
+"""The chunks that miss replicas over time.
+
+The explicit model records every change. The batched model records losses and full redundancy, with samples in between.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,10 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.data.series import Floats
+from feitian_sim.report.data.series import Floats, window_of
+
+#: A thinned curve has this many windows of equal width, divided further by as many of equal numbers of changes.
+_WINDOWS = 250
 
 
 class RedundancyLevels(NamedTuple):
@@ -22,6 +28,19 @@ class RedundancyLevels(NamedTuple):
         """The chunks or stripes that miss anything."""
         return sum(self.chunks.values(), np.zeros(len(self.times_s)))
 
+    def thin(self) -> RedundancyLevels:
+        """Return fewer of the same points if there are many: the first, the last and the peaks of each short window."""
+        if len(self.times_s) <= 8 * _WINDOWS:
+            return self
+        shares = np.linspace(0, 1, _WINDOWS + 1)
+        edges_s = np.union1d(np.quantile(self.times_s, shares), shares * self.times_s[-1])
+        windows = window_of(self.times_s, edges_s)
+        lasts = np.flatnonzero(np.diff(windows, append=len(edges_s)))
+        firsts = np.append(0, lasts[:-1] + 1)
+        peaks = [np.lexsort((chunks, windows))[lasts] for chunks in (self.total, *self.chunks.values())]
+        kept = np.unique(np.concatenate([firsts, lasts, *peaks]))
+        return RedundancyLevels(self.times_s[kept], {missing: chunks[kept] for missing, chunks in self.chunks.items()})
+
 
 def trace_redundancy(run: Tables) -> RedundancyLevels:
     """Return the curves of a run; they have no points without Pangu."""
@@ -34,9 +53,18 @@ def trace_redundancy(run: Tables) -> RedundancyLevels:
     for kind, time in sources.items():
         if columns := run.columns(kind):
             points = np.searchsorted(times_s, columns[time])
+            # Each record starts with the level 0. Of several at one instant, the last one holds.
+            records = np.cumsum(columns["missing"] == 0)
+            last_records = np.zeros(len(times_s), dtype=np.int64)
+            np.maximum.at(last_records, points, records)
+            is_last = records == last_records[points]
             counts[:, points] = 0
-            counts[columns["missing"], points] = columns["chunks"]
+            counts[columns["missing"][is_last], points[is_last]] = columns["chunks"][is_last]
         if kind == "pangu.redundancy":
             # A sample may also precede the last repair of the same instant.
             counts[:, np.searchsorted(times_s, restored_s)] = 0
-    return RedundancyLevels(times_s, {missing: row for missing, row in enumerate(counts) if missing and row.any()})
+    is_kept = np.ones(len(times_s), dtype=np.bool_)
+    is_kept[1:-1] = np.diff(counts[1:]).any(axis=0)[:-1]
+    return RedundancyLevels(
+        times_s[is_kept], {missing: row[is_kept] for missing, row in enumerate(counts) if missing and row.any()}
+    )

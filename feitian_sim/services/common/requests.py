@@ -71,7 +71,10 @@ class MasterCaller:
         stream: Stream,
         service: str,
         errors: MasterErrors,
+        *,
+        is_of_workload: bool = False,
     ) -> None:
+        self._is_of_workload = is_of_workload
         self._sim = endpoint.sim
         self._endpoint = endpoint
         self._finder = LeaderFinder(endpoint, directory)
@@ -116,7 +119,8 @@ class MasterCaller:
                 is_overloaded = True
                 yield from self._sleep(min(FAIL_FAST_NS, until_ns - sim.now))
                 break
-            self._counters.retries += attempts > 0
+            if attempts:
+                self._counters.count_retry(sim, is_of_workload=self._is_of_workload)
             attempts += 1
             ended = CallEvent(sim)
             # A call ends at once when another master leads.

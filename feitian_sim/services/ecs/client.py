@@ -49,7 +49,7 @@ class InstanceClient:
     ) -> None:
         self._sim = sim
         stream = sim.stream("ecs.client", name, "backoff")
-        self._caller = MasterCaller(endpoint, directory, config.client, stream, "ecs", _ERRORS)
+        self._caller = MasterCaller(endpoint, directory, config.client, stream, "ecs", _ERRORS, is_of_workload=bool(load))
         self._config = config.client
         self._flavours = config.flavours
         self.user = user

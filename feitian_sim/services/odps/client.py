@@ -57,7 +57,7 @@ class OdpsClient:
     ) -> None:
         self._sim = sim
         stream = sim.stream("odps.client", name, "backoff")
-        self._caller = MasterCaller(endpoint, directory, config, stream, "odps", _ERRORS)
+        self._caller = MasterCaller(endpoint, directory, config, stream, "odps", _ERRORS, is_of_workload=bool(load))
         self._pangu = pangu
         self._contents = contents
         self._config = config

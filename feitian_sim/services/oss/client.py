@@ -94,7 +94,9 @@ class ObjectClient:
     ) -> None:
         self._sim = endpoint.sim
         stream = self._sim.stream("oss.client", name, "backoff")
-        self._caller = ServiceCaller(endpoint, resolver, stream, balance=balance, retry=config, service=SERVICE)
+        self._caller = ServiceCaller(
+            endpoint, resolver, stream, balance=balance, retry=config, service=SERVICE, is_of_workload=bool(load)
+        )
         self._config = config
         self.name = name
         self.load = load

@@ -116,7 +116,7 @@ class OtsCell:
         self._clients += 1
         config = config or self.config.client
         session = partial(self._session, endpoint, is_of_workload=is_of_workload)
-        service = ServiceClient(endpoint, session, self.config.instance, config, "ots")
+        service = ServiceClient(endpoint, session, self.config.instance, config, "ots", is_of_workload=is_of_workload)
         name = f"{endpoint.identity}.{self._clients}"
         client = TableClient(self._sim, service, self.config.instance, name, config)
         client.rows.is_internal = internal

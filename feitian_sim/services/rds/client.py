@@ -220,7 +220,8 @@ class DatabaseClient:
             # The first lookup of the primary is no attempt.
             yield from self._pause(min(policy.backoff_ns(1), until_ns - sim.now), READ_ONLY)
         while policy.allows(sim.now):
-            self._counters.retries += attempts > 0
+            if attempts:
+                self._counters.count_retry(sim, is_of_workload=bool(self.load))
             attempts += 1
             try:
                 result = yield from attempt(attempts, until_ns)

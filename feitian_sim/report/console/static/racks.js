@@ -190,9 +190,10 @@ class Racks {
     const faults = run.faults.filter(([, , start, end]) => start <= time && (time < end || time === start || end === run.duration));
     const alarms = run.alarms.filter(([, , start, end]) => start <= time && (end === null || time < end));
     const chips = (found, sort, sign) => [
-      ...found.slice(0, 4).map(([what, where]) => {
+      ...found.slice(0, 4).map(([what, where, , , roleName]) => {
         const click = () => address.set({ story: `${sort}:${what} ${where}` });
-        return element("button", { class: `chip ${sort}`, click }, `${sign} ${what} ${shortened(where, 24)}`);
+        const label = sort === "fault" && roleName ? `${roleName}:` : what;
+        return element("button", { class: `chip ${sort}`, click }, `${sign} ${label} ${shortened(where, 24)}`);
       }),
       ...(found.length > 4 ? [element("span", { class: "soft" }, `and ${plural(found.length - 4, `more ${sort}`)}`)] : []),
     ];

@@ -9,6 +9,8 @@ function nameFaults(faults) {
   const kinds = [...new Set(faults.map(([kind]) => kind))];
   const listTargets = (kind) => faults.filter(([own]) => own === kind).map(([, target]) => target).join(", ");
   const full = kinds.map((kind) => `${kind} ${listTargets(kind)}`).join("; ");
+  const roleName = faults[0][4];
+  if (faults.length === 1 && roleName) return { full: `${roleName} (${faults[0][1]})`, short: roleName };
   if (faults.length === 1) return { full, short: kinds[0] };
   return { full, short: plural(faults.length, kinds.length === 1 ? `${kinds[0]} fault` : "fault") };
 }

@@ -8,6 +8,7 @@ from itertools import chain
 from pathlib import Path
 from typing import TypeVar
 
+from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
@@ -32,15 +33,26 @@ class Gallery:
 
 
 def gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -> Gallery:
-    """Draw every figure that has data, in the fixed order of the systems in ``SUBJECTS``."""
+    """Draw every figure that has data, in the order of :func:`list_figure_names`."""
     drawings, omitted = [], {}
-    for name in chain.from_iterable(SUBJECTS.values()):
+    for name in list_figure_names(data.answer):
         drawn = FIGURES[name](data, width_in, baseline) if data.runs else Omitted("no run was finished")
         if isinstance(drawn, Omitted):
             omitted[name] = drawn.reason
         else:
             drawings.append(drawn)
     return Gallery(tuple(drawings), omitted)
+
+
+def list_figure_names(answer: Answer) -> list[str]:
+    """Return the figures of a run in order. The first that has data is the main figure of its page.
+
+    The Gantt chart leads if there are only jobs. The figures of the workloads follow, with those that the scenario asks
+    for, then those of the systems that the workloads call, and then the others in the order of ``SUBJECTS``.
+    """
+    subjects = ["loads", "show", "plugin", *answer.called_systems, *SUBJECTS]
+    names = chain.from_iterable(SUBJECTS.get(subject, ()) for subject in subjects)
+    return list(dict.fromkeys(["job-gantt", *names] if answer.has_only_jobs else names))
 
 
 def draw_at_fixed_width(

@@ -93,16 +93,16 @@ def list_spans(timeline: Timeline, start_s: float, end_s: float, duration_s: flo
     return spans + repairs if len(repairs) <= _MAX_NAMED else spans
 
 
-def list_strips(timeline: Timeline, duration_s: float) -> list[Span]:
-    """Return a strip for each period of each system, in order of time."""
-    periods = sorted(timeline.periods, key=lambda period: period.start_s)
-    return [create_strip(f"{get_system_name(period.system)}: {period.state}", period, duration_s) for period in periods]
+def list_strips(timeline: Timeline, duration_s: float, first_systems: Sequence[str] = ()) -> list[Span]:
+    """Return a strip for each period of each system, in order of time, but those of ``first_systems`` first."""
+    periods = sorted(timeline.periods, key=lambda period: (period.system not in first_systems, period.start_s))
+    return [_create_strip(f"{get_system_name(period.system)}: {period.state}", period, duration_s) for period in periods]
 
 
-def create_strip(label: str, interval: Period | Trigger, duration_s: float) -> Span:
-    """Return the strip of a period or a trigger. If that has not ended, the strip ends with the run."""
-    end_s = duration_s if interval.end_s is None else interval.end_s
-    return Span(kind=SpanKind.STRIP, label=label, start_s=interval.start_s, end_s=end_s)
+def _create_strip(label: str, period: Period, duration_s: float) -> Span:
+    """Return the strip of a period. If that has not ended, the strip ends with the run."""
+    end_s = duration_s if period.end_s is None else period.end_s
+    return Span(kind=SpanKind.STRIP, label=label, start_s=period.start_s, end_s=end_s)
 
 
 def measure_strips_in(strips: Sequence[Span]) -> float:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import numpy as np
 from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
+from matplotlib.patches import Patch
 from matplotlib.ticker import FixedLocator, NullFormatter
 
+from feitian_sim.experiments.answer.triggers import Window, fault_windows
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.data.run_data import RunData
@@ -16,6 +20,7 @@ from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
     BLACK,
     BLUE,
+    FAULT_EDGE,
     GREEN,
     LABEL_POINTS,
     ORANGE,
@@ -34,7 +39,7 @@ _NAMED = 24
 #: With more attempts, only some of the machines are drawn: the chart would be unreadable and take megabytes.
 _DRAWN = 6_000
 #: Reasons with which an attempt was ended from outside, so that it did not fail by itself.
-KILLED = ("raced", "revoked", "taken back", "machine lost", "stopped", "gang stopped")
+KILLED = ("raced", "revoked", "taken back", "machine lost", "worker lost", "stopped", "gang stopped")
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
@@ -58,6 +63,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         _bars(builder, panel, attempts, rows, len(rows) and int(rows.max()) + 1)
         _marks(panel, attempts, rows)
         _machine_names(panel, starts)
+        _shade_faults(panel, fault_windows(run, data.duration_s), starts)
     margin_s = 0.02 * max(last_s - first_s, 1e-9)
     range_s = (max(0.0, first_s - margin_s), last_s + margin_s)
     draw_time_axis(builder, data, data.timeline, has_record=False, default_range_s=range_s)
@@ -176,6 +182,22 @@ def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
         [first + (count - 1) / 2 for _, first, count in shown], [name for name, _, _ in shown], fontsize=LABEL_POINTS
     )
     axes.grid(visible=False, axis="y")
+
+
+def _shade_faults(panel: Panel, faults: Sequence[Window], starts: list[tuple[str, int, int]]) -> None:
+    """Shade the rows of each machine while a fault is on it or on its rack."""
+    factor = panel.x_scale.factor
+    spans_by_target: dict[str, list[tuple[float, float]]] = {}
+    for fault in faults:
+        for target in fault.target.split(","):
+            spans_by_target.setdefault(target, []).append(
+                (fault.start_s / factor, (fault.end_s - fault.start_s) / factor)
+            )
+    for machine, first, count in starts:
+        rack = machine.partition("/")[0]
+        if spans := spans_by_target.get(machine, []) + spans_by_target.get(rack, []):
+            panel.axes.broken_barh(spans, (first - 0.5, count), facecolor=FAULT_EDGE, alpha=0.2, linewidth=0, zorder=1)
+            panel.entries["machine under a fault"] = Patch(facecolor=FAULT_EDGE, alpha=0.25, linewidth=0)
 
 
 def _caption(job: str, attempts: int, machines: int, step: int) -> str:

@@ -65,7 +65,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
                     panel.line(label, series, series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    caption = "Successful (goodput) and failed requests. Attempts include retries; servers rejected the shed requests."
+    caption = "Successful (goodput) and failed requests of workloads. Attempts include their retries; shed: rejected."
     return builder.finish("goodput", "Goodput and attempts", caption + format_runs(data))
 
 
@@ -82,15 +82,17 @@ def _of_loads(run: Tables, kind: str) -> Mapping[str, Column]:
     return select(ended, peek(ended, "load") != "") if ended else {}
 
 
-def _totals(run: Tables, kind: str) -> Mapping[str, Column]:
-    return rows(run.columns("kuafu.service_totals"), service=kind.partition(".")[0])
+def _service(kind: str) -> str:
+    return kind.partition(".")[0]
 
 
 def _has_trouble(run: Tables, kind: str) -> bool:
     ended = _of_loads(with_bins(run), kind)
-    return row_count(ended) > 0 and bool(
-        np.any(peek(ended, "error") != "") or np.any(_totals(run, kind).get("retries", 0))
-    )
+    return row_count(ended) > 0 and bool(np.any(peek(ended, "error") != "") or len(_list_retries_s(run, kind)))
+
+
+def _list_retries_s(run: Tables, kind: str) -> Floats:
+    return run.column("kuafu.workload_retry", "time_s")[run.column("kuafu.workload_retry", "service") == _service(kind)]
 
 
 def _rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:
@@ -100,7 +102,9 @@ def _rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:
         ok = peek(ended, "error") == ""
         for label, chosen in (("goodput", ok), ("with an error", ~ok)):
             found[label] = counts(peek(ended, "time_s")[chosen], windows, weights(ended)[chosen])
-    if totals := _totals(run, kind):
-        for label, total in (("attempts", totals["operations"] + totals["retries"]), ("shed", totals["shed"])):
-            found[label] = np.diff(np.interp(windows, np.append(0.0, totals["time_s"]), np.append(0, total)))
+    # An attempt ends with a retry or with its request. The batched model has no attempts.
+    if run.count(kind):
+        found["attempts"] = found["goodput"] + found["with an error"] + counts(_list_retries_s(run, kind), windows)
+    if totals := rows(run.columns("kuafu.service_totals"), service=_service(kind)):
+        found["shed"] = np.diff(np.interp(windows, np.append(0.0, totals["time_s"]), np.append(0, totals["shed"])))
     return {label: amounts / np.diff(windows) for label, amounts in found.items()}

@@ -11,6 +11,7 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import among, peek
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column
+from feitian_sim.runtime.decisions import iterate_facts
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -18,6 +19,11 @@ if TYPE_CHECKING:
 STARTED, ENDED, ATTEMPTS = "fuxi.task_started", "fuxi.task_ended", "fuxi.instance_ended"
 OPEN = "fuxi.instance_open"
 _ABANDONED = "fuxi.instance_abandoned"
+#: The facts with which a machine goes down, and comes up again.
+_MACHINE_OUTAGES = (
+    ("hardware.machine_crashed", "hardware.machine_restarted"),
+    ("hardware.machine_switched_off", "hardware.machine_switched_on"),
+)
 #: A figure of a job with more attempts than this is a grey area, so smaller jobs are preferred.
 _READABLE = 5000
 
@@ -64,7 +70,10 @@ def attempts_of(run: Tables, job: str) -> dict[str, Column]:
 
 
 def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
-    """Return all task attempts of the job; ``is_open`` marks those still running when the run ended."""
+    """Return all task attempts of the job; ``is_open`` marks those still running when the run ended.
+
+    An attempt ends when its machine or its worker dies, although its JobMaster learns of that later.
+    """
     abandoned = _expanded(_of_job(run, _ABANDONED, job))
     if abandoned:
         abandoned |= {"time_s": abandoned["ended_s"], "ok": np.zeros_like(abandoned["backup"])}
@@ -75,7 +84,38 @@ def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
     parts = [part for part in (attempts_of(run, job), abandoned, still) if part]
     names = ("time_s", "task", "instance", "attempt", "machine", "started_s", "ok", "backup", "reason")
     both = {name: np.concatenate([part[name] for part in parts]) for name in names}
-    return both | {"is_open": np.arange(len(both["time_s"])) >= len(both["time_s"]) - count}
+    both["is_open"] = np.arange(len(both["time_s"])) >= len(both["time_s"]) - count
+    _end_with_machines(run, both)
+    _end_with_workers(run, job, both)
+    return both
+
+
+def _end_with_machines(run: Tables, attempts: dict[str, Column]) -> None:
+    """End each unsuccessful attempt when its machine went down, or at its start if the machine was down by then."""
+    for down_kind, up_kind in _MACHINE_OUTAGES:
+        up_s = run.column(up_kind, "time_s")
+        up_machines = run.column(up_kind, "machine")
+        for down in iterate_facts(run, down_kind):
+            back_s = up_s[(up_machines == down.machine) & (up_s >= down.time_s)].min(initial=np.inf)
+            is_hit = (attempts["machine"] == down.machine) & (attempts["started_s"] < back_s)
+            _end_attempts(attempts, is_hit, down.time_s, "machine lost")
+
+
+def _end_with_workers(run: Tables, job: str, attempts: dict[str, Column]) -> None:
+    for death in iterate_facts(run, "fuxi.work_interrupted"):
+        if death.app == job:
+            _, instance, attempt = map(int, death.piece.split("/"))
+            is_hit = (attempts["instance"] == instance) & (attempts["attempt"] == attempt)
+            is_hit &= (attempts["machine"] == death.machine) & (attempts["started_s"] <= death.time_s)
+            _end_attempts(attempts, is_hit, death.time_s, "worker lost")
+
+
+def _end_attempts(attempts: dict[str, Column], is_hit: Column, time_s: float, reason: str) -> None:
+    """End the chosen attempts that seem to last beyond ``time_s`` without success."""
+    is_cut = is_hit & ~attempts["ok"].astype(bool) & (attempts["time_s"] > time_s)
+    attempts["time_s"] = np.where(is_cut, np.maximum(attempts["started_s"], time_s), attempts["time_s"])
+    attempts["reason"] = np.where(is_cut, reason, attempts["reason"].astype(object))
+    attempts["is_open"] = attempts["is_open"] & ~is_cut
 
 
 def most_eventful_job(run: Tables) -> str | None:

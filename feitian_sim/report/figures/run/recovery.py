@@ -6,13 +6,13 @@ from feitian_sim.experiments.answer.withheld import COPY_TIMES, LATENCIES, REPAI
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
-from feitian_sim.report.figures.drawing.spans import add_strips, create_strip, list_strips, measure_strips_in
+from feitian_sim.report.figures.drawing.spans import add_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_axis import time_scale
 from feitian_sim.report.figures.run import request_panels
 from feitian_sim.report.figures.run.loads import RunVariants
 from feitian_sim.report.figures.run.redundancy import levels, redundancy_panel
-from feitian_sim.report.figures.run.repair import repair_panel, repaired
+from feitian_sim.report.figures.run.repair import is_about_pangu, repair_panel, repaired
 from feitian_sim.report.figures.study import overlays
 
 #: The height of a panel of lines, and the height that the time axis takes from the panels, in inches.
@@ -25,14 +25,18 @@ _MAX_LOADS_WITH_LATENCY = 2
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw the states of run 0, degraded chunks and repair traffic, and the throughput and latency of each workload."""
+    """Draw the states of run 0, degraded chunks and repair traffic, and the throughput and latency of each workload.
+
+    Pangu's panels are here only if the scenario is about Pangu. Otherwise, see the figures ``redundancy`` and ``repair``.
+    """
     if not data.timeline.triggers and not repaired(data):
         return Omitted("there was no fault, operation, rollout or surge")
     variants = RunVariants(data, with_baseline)
     runs = [*data.runs, *([data.baseline] if with_baseline and data.baseline is not None else [])]
     shortfalls = [shortfall for run in runs for shortfall in read_shortfalls(run)]
-    has_repair = repaired(data) and find_shortfall(shortfalls, *REPAIR_TIMES, *COPY_TIMES) is None
-    has_levels = has_repair and bool(levels(data))
+    shows_pangu = is_about_pangu(data) and find_shortfall(shortfalls, *REPAIR_TIMES, *COPY_TIMES) is None
+    has_repair = shows_pangu and repaired(data)
+    has_levels = shows_pangu and bool(levels(data))
     throughputs = {} if find_shortfall(shortfalls, *THROUGHPUTS) else overlays.collect_throughput(variants)
     latencies = {}
     dots = {}
@@ -41,13 +45,11 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         percentiles = overlays.collect_latency(variants)
         latencies = {f"latency of {load}": curves for load, curves in percentiles.items() if load not in dots}
     heights_in = [_PANEL_IN] * (has_levels + has_repair + len(throughputs) + len(latencies)) + [_DOTS_IN] * len(dots)
-    strips = list_strips(data.timeline, data.duration_s)
-    if not strips and not heights_in:
-        strips = [create_strip(trigger.kind, trigger, data.duration_s) for trigger in data.timeline.triggers]
+    strips = list_strips(data.timeline, data.duration_s, data.answer.called_systems)
     if strips:
         heights_in.insert(0, measure_strips_in(strips))
     if not heights_in:
-        return Omitted("the times of the repair are withheld")
+        return Omitted("no system changed its state, and no throughput or repair is reported")
     heights_in[-1] += _AXIS_IN * (len(heights_in) < 3)
     builder = FigureBuilder(heights_in, width_in)
     with paper_style():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.data.redundancy_levels import trace_redundancy
+from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Series, held, mean_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
@@ -30,7 +30,7 @@ _LOG_RANGE = 50.0
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Chunks by number of missing replicas."""
     if not levels(data):
-        return Omitted("no chunk was degraded in any sample")
+        return Omitted("no chunk was degraded")
     builder = FigureBuilder([2.3], width_in)
     with paper_style():
         redundancy_panel(builder, data)
@@ -41,7 +41,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def redundancy_panel(builder: FigureBuilder, data: RunData) -> None:
     """Draw the panel that counts chunks by their number of missing replicas."""
-    shown = {level: _chunks(data, level) for level in levels(data)}
+    runs = [trace_redundancy(run).thin() for run in data.runs]
+    shown = {level: _chunks(runs, level) for level in levels(data)}
     groups, part = ("stripes", "shard") if _is_coded(data) else ("chunks", "replica")
     panel = builder.panel("redundancy", time_scale(data), Scale(1.0, ""), f"{groups} degraded")
     panel.min_named = 1
@@ -62,8 +63,8 @@ def levels(data: RunData) -> tuple[int, ...]:
 def caption(data: RunData) -> str:
     """Text below the figure."""
     if _is_coded(data):
-        return "Stripes by the number of shards that are lost or unreachable, as sampled."
-    return "Chunks by the number of replicas that are lost or unreachable, as sampled."
+        return "Stripes by the number of shards that are lost or unreachable."
+    return "Chunks by the number of replicas that are lost or unreachable."
 
 
 def _is_coded(data: RunData) -> bool:
@@ -72,8 +73,7 @@ def _is_coded(data: RunData) -> bool:
     return is_batched or any(run.last("pangu.space", "coded_bytes") for run in data.runs)
 
 
-def _chunks(data: RunData, level: int) -> Series:
-    runs = [trace_redundancy(run) for run in data.runs]
+def _chunks(runs: list[RedundancyLevels], level: int) -> Series:
     times_s = np.unique(np.concatenate([run.times_s for run in runs]))
     chunks = [held(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s))), times_s) for run in runs]
     return mean_over_runs(times_s, chunks)

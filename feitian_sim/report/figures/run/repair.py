@@ -20,13 +20,17 @@ _RUNNING = SeriesStyle(PURPLE, SOLID)
 
 
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
-    """Draw the peak number of replicas to restore in each window, and the number of running chunk copies."""
+    """Draw the peak number of replicas to restore in each window, and the number of running chunk copies.
+
+    The repair traffic is here too if the figure ``recovery`` does not show it.
+    """
     if not repaired(data):
         return Omitted("nothing was repaired")
     windows = window_edges(data)
     backlog = step_series(windows, [_backlog(run, windows) for run in data.runs])
     running = sampled(data, "pangu.repair_queue", "running")
-    builder = FigureBuilder([2.0], width_in)
+    has_traffic = not is_about_pangu(data)
+    builder = FigureBuilder([1.4, 1.4] if has_traffic else [2.0], width_in)
     with paper_style():
         panel = builder.panel("backlog", time_scale(data), Scale(1.0, ""), "replicas")
         panel.min_named = 1
@@ -34,9 +38,16 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         panel.counts_by_decade(backlog.largest)
         if running.largest > 0:
             panel.line("concurrent repairs", running, _RUNNING, steps=True)
+        if has_traffic:
+            repair_panel(builder, data)
     draw_timeline(builder, data)
     caption = "The peak number of replicas to restore in each bin, and the concurrent repairs."
     return builder.finish("repair", "Repair queue", caption + format_runs(data))
+
+
+def is_about_pangu(data: RunData) -> bool:
+    """Whether a workload calls Pangu, or the scenario gives it a dataset."""
+    return "pangu" in data.answer.called_systems or bool((data.scenario.get("pangu") or {}).get("dataset"))
 
 
 def repaired(data: RunData) -> bool:

@@ -319,7 +319,7 @@ class Pool:
         if pause_ns is None:
             self._answer(request, m.Answer(status, tries=tries, via=self._via))
         else:
-            self._counters.retries += 1
+            self._counters.count_retry(self._sim, is_of_workload=True)
             request.pause_ns = pause_ns
             if pause_ns:
                 self._owner.call_later(pause_ns, self._place, request)
