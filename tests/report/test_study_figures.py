@@ -115,13 +115,14 @@ def test_two_runs_have_no_bands_and_no_quantity_is_shown_twice(tmp_path: Path):
 
 
 @pytest.mark.slow
-def test_faults_have_no_panel_and_few_requests_have_no_p99(tmp_path: Path):
+def test_faults_have_no_panel_and_a_p99_of_few_requests_is_marked(tmp_path: Path):
     drawing = sweep(QUEUE | {"duration": "5s", "variants": {"crash": crash("2s"), "none": {}}}, tmp_path).plot()
     assert list_panels(drawing) == [
         "workloads.failed_count[users]",
         "workloads.requests_per_s[users]",
-        "workloads.latency_s[users].max",
+        "workloads.latency_s[users].p99",
     ]
+    assert any(text.endswith("\N{DAGGER}") for text in list_texts(drawing))
 
 
 @pytest.mark.slow

@@ -62,7 +62,7 @@ def test_results_do_not_depend_on_the_flush_size(tmp_path: Path, monkeypatch: py
         loaded = feitian_sim.scenario.load(results.directory / "scenario.resolved.yaml")
         in_memory = run_once(loaded, 0, ProgressReporter(None, 1, 1)).record
         assert len(results.table("pangu.operation")) > 200
-        assert (in_memory.digest, in_memory.metrics) == (results.digest, results.metrics)
+        assert (in_memory.digest, in_memory.values) == (results.digest, results.metrics)
         found.append(_files(results.directory))
     assert found[0] == found[1] == found[2]
 

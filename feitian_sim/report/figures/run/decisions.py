@@ -7,15 +7,15 @@ import numpy as np
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, edges, over_runs, step_series, window_of
+from feitian_sim.report.data.series import Floats, edges, step_series, window_of
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale, latency, round_window_s
 
 _DECISIONS = "fuxi.decisions"
-# With points, because there is no line between windows without any decision.
-_MEAN, _LONGEST = SeriesStyle(BLUE, SOLID, 0.8, "."), SeriesStyle(VERMILLION, DASHED, 0.8, ".")
+_MEAN = SeriesStyle(BLUE, SOLID, 0.8)
+_LONGEST = SeriesStyle(VERMILLION, DASHED, 0.8)
 _RATE = SeriesStyle(BLUE, SOLID)
 #: About as many windows as a figure's column can show.
 _WINDOWS = 150
@@ -27,15 +27,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("nothing was decided: there is no fuxi.decisions")
     windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
     sums = [_windowed(run, windows) for run in data.runs]
-    middles = (windows[:-1] + windows[1:]) / 2
-    mean = over_runs(middles, [np.where(count > 0, total / np.maximum(count, 1), np.nan) for count, total, _ in sums])
-    longest = over_runs(middles, [np.where(count > 0, maximum, np.nan) for count, _, maximum in sums])
+    mean = step_series(windows, [np.where(count > 0, total / np.maximum(count, 1), np.nan) for count, total, _ in sums])
+    longest = step_series(windows, [np.where(count > 0, maximum, np.nan) for count, _, maximum in sums])
     builder = FigureBuilder([1.6, 1.0], width_in)
     with paper_style():
         scale = latency(float(np.nanmedian(mean.y)) or 1e-3)
         panel = builder.panel("latency", time_scale(data), scale, "decision latency")
-        panel.line("max", longest, _LONGEST)
-        panel.line("mean", mean, _MEAN)
+        panel.line("max", longest, _LONGEST, steps=True)
+        panel.line("mean", mean, _MEAN, steps=True)
         if longest.largest > 20 * float(np.nanmedian(mean.y)):
             panel.axes.set_yscale("log")
             panel.axes.yaxis.set_major_formatter(PLAIN)

@@ -29,6 +29,8 @@ _MARKS = {
     RequestOutcome.DROPPED: ("dropped", SeriesStyle(PURPLE, "none", marker="|")),
     RequestOutcome.OPEN: ("unanswered", SeriesStyle(BLACK, "none", marker="^")),
 }
+#: The entries of the legend that differ from those names. Unlike the table, the marks include young open requests.
+_LEGEND_LABELS = {RequestOutcome.SUCCEEDED: "one request, at its start", RequestOutcome.OPEN: "unanswered at the end"}
 #: Keeps the marks of the slowest requests inside a logarithmic axis.
 _HEADROOM = 1.4
 
@@ -75,8 +77,7 @@ def _list_latencies_s(by_outcome: Mapping[RequestOutcome, Dots]) -> Floats:
 
 def _label_dots(outcome: RequestOutcome, dots: Dots) -> str:
     """Return the entry of the legend, which says if the dots were thinned out."""
-    is_success = outcome is RequestOutcome.SUCCEEDED
-    label = "one request, at its start" if is_success else _MARKS[outcome][0]
+    label = _LEGEND_LABELS.get(outcome, _MARKS[outcome][0])
     drawn = len(dots.series.x)
     return label if drawn == dots.count else f"{label} ({drawn:,} of {dots.count:,})"
 

@@ -167,10 +167,8 @@ def _choose_rows(study: Compared, points: Sequence[Point], rows: Sequence[Varian
     workloads = [kind_of(name) for name in by_name if without_kind(name) == REQUESTS.id] if len(points) > 1 else []
     of_workloads = []
     for workload in filter(None, workloads):
-        counts = [value.mean for value in by_name[format_name(REQUESTS, workload)].values if value]
-        statistic = "p99" if max(counts) >= _MIN_P99_REQUESTS else "max"
         names = [format_name(metric, workload) for metric in (FAILED, UNANSWERED, RATE)]
-        of_workloads += [by_name[name] for name in (*names, format_name(LATENCY, workload, statistic)) if name in by_name]
+        of_workloads += [by_name[name] for name in (*names, format_name(LATENCY, workload, "p99")) if name in by_name]
     of_summary = [
         row
         for row in rows
