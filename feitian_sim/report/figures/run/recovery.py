@@ -66,5 +66,9 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         request_panels.draw_dot_panels(builder, variants, dots)
     caption = "How the systems reacted, and what the workloads got." if throughputs else "How the systems reacted."
     if dots:
-        caption += " Requests that a fault interrupts are drawn at the fault."
+        caption = (
+            "Rates count requests when they end. A dot is at its request's start, or at a fault that the request met."
+        )
+    elif not (strips or has_levels or has_repair):
+        caption = "What the workloads got."
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery", caption + variants.describe_runs())

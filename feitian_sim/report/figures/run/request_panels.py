@@ -30,7 +30,7 @@ _MARKS = {
     RequestOutcome.OPEN: ("unanswered", SeriesStyle(BLACK, "none", marker="^")),
 }
 #: The entries of the legend that differ from those names. Unlike the table, the marks include young open requests.
-_LEGEND_LABELS = {RequestOutcome.SUCCEEDED: "one request, at its start", RequestOutcome.OPEN: "unanswered at the end"}
+_LEGEND_LABELS = {RequestOutcome.SUCCEEDED: "one request", RequestOutcome.OPEN: "unanswered at the end"}
 #: Keeps the marks of the slowest requests inside a logarithmic axis.
 _HEADROOM = 1.4
 

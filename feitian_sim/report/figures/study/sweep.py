@@ -130,7 +130,7 @@ def draw(study: Compared, layout: Layout) -> Drawing | Omitted:
         caption = "The values that the scenario's show names, if they differ."
     else:
         drawn = _choose_rows(study, points, rows)
-        caption = f"Summary values that differ by {100 * _VISIBLE_SHARE:g} % or more, and each workload's results."
+        caption = f"Each workload's results, and Summary values that vary by at least {100 * _VISIBLE_SHARE:g} %."
     if not drawn:
         return Omitted("no value of show, or of the Summary, differs between the variants")
     panels = _collect_values(points, rows, layout.select([row.definition.name for row in drawn]))
