@@ -58,7 +58,7 @@ class PaxosConfig(StrictModel):
         "election_timeout, like etcd (issues 7617 and 7970). Default false: any majority commits, with or without the "
         "leader. Source: Ongaro's thesis, 2014, sec. 10.2.1.",
     )
-    lease: Duration = Field(
+    lease: Annotated[Duration, Times(0.5, 0.75)] = Field(
         default=written("120ms"),
         gt=0,
         description="How long after a message from its leader a member supports no other, in time units, by its own "

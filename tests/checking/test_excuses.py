@@ -228,11 +228,11 @@ def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_livenes
 def test_the_reports_count_the_excuses_of_a_cell_whose_disks_rot(capsys: pytest.CaptureFixture[str]):
     rot = "[{kind: disk-bitrot, every: 10ms, until: 1s, target: {role: pangu.chunkserver, mode: one}}]"
     scenario = REPOSITORY / "scenarios" / "check" / "damage.yaml"
-    command = ["check", str(scenario), "--set", f"faults={rot}", "--set", "check.invariants=[PG1]", "--seeds", "1"]
+    command = ["check", str(scenario), "--set", f"faults={rot}", "--set", "check.invariants=[PG1]", "--seeds", "2"]
     command += ["--set", "duration=2s", "--set", "sample_every=2s", "--set", "check.faults_until=1s"]
     command += ["--set", "check.converge=500ms", "--profile", "none", "--double", "0", "-j", "1", "-q"]
     assert invoke([*command, "--json"]) == ExitCode.DONE
     used = json.loads(capsys.readouterr().out)["excused"]["PG1/chunk-damaged"]
-    assert used["seeds"] == 1
+    assert 1 <= used["seeds"] <= min(2, used["uses"])
     assert invoke(command) == ExitCode.DONE
-    assert f"excused: PG1/chunk-damaged: {used['uses']} in 1 of 1 seed" in capsys.readouterr().out
+    assert f"excused: PG1/chunk-damaged: {used['uses']} in {used['seeds']} of 2 seeds" in capsys.readouterr().out

@@ -176,7 +176,7 @@ MATRIX = dict([
     # Scans, because a single record is small and its block may be on the worker's own machine.
     loading(OTS, "ycsb", f"{ONE}, workload: e, start: 6s", metric("ots.latency_s.mean"), start=6, end=9),
     loading(OTS, "table-history", f"{FEW}, start: 6s", recorded, **COORDINATION, start=6, end=12),
-    loading(OTS, "invalid-requests", "service: ots, start: 6s, think: 100ms", calls(""), **COORDINATION, start=6, end=12),
+    loading(OTS, "invalid-requests", "service: ots, start: 6s, think: 100ms", calls("fuxi.Request", "fuxi.ReadRequest"), **COORDINATION, start=6, end=12),
     loading(OSS, "objects", f"{ONE}, objects: 5, size: 500kB, ratios: {{get: 1}}, start: 6s", metric("oss.get_latency_s.mean"),
             start=6, end=14),
     loading(OSS, "object-trace", "file: objects.csv, start: 6s", metric("oss.get_latency_s.mean"), start=6, end=18),
