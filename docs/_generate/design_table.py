@@ -31,12 +31,15 @@ Zones appear if there are several, and power domains if one feeds several racks.
 can be read or decoded, and the policy can place a new chunk. The quorums of Nuwa and of the masters are a line of the
 assumptions: three members survive one failure, so use five to serve through two.""",
     "Capacity and cost": """\
-The fill limit is `pangu.survey.fill_limit`. Below the table, a line for each design names the lost unit and the disk
-that reaches the limit, and says if the stored data exceeds the capacity with room to rebuild.
+Each design has its own fill limit, `pangu.survey.fill_limit`. Below the table, a line for each design names the lost unit
+and the disk that reaches the limit, and says if the stored data exceeds the capacity with room to rebuild.
 
-The *reserved level* is the largest unit that any design of the table can rebuild. The worst repair and the clients use
-that level in every column, so only the data to move depends on the order of the columns. A design whose disks cannot
-hold the data has only these rows, and its values are marked.""",
+The *reserved level* is the largest level that `--incidents` names; `all`, `growth` and named units name none.
+Otherwise it is the largest level of `pangu.spread` in the file, before any variant is applied. Without that key it is the
+rack, or the machine if the cluster has one rack or no known rack. The worst repair and the clients use that level too.
+
+No value depends on the other candidates, nor does meeting a requirement. Only the data to move depends on which design is
+the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.""",
     "Durability": """\
 The probability and the size of a loss are estimates, and have two digits. `--all` shows the sampling error of each
 probability. They are for the layout as placed. Repairs can scatter copysets, which raises the probability of data loss

@@ -20,7 +20,8 @@ from feitian_sim.cli.study import start
     default=["all"],
     metavar="LIST",
     help="The incidents to simulate: any of all,disk,machine,rack,power_domain,zone,growth, or a named loss: "
-    "machine=NAME. Default: all, the loss of a unit of every level. Repeatable.",
+    "machine=NAME. Default: all, the loss of a unit of every level. The largest level in the list is that of the "
+    "reserve, the worst repair and the clients' rows. Repeatable.",
 )
 @click.option("--quick", is_flag=True, help="Leave out the probabilities of data loss and the rows on clients.")
 @click.option("--baseline", metavar="VARIANT", help="The variant that is today's design. Default: the first.")

@@ -32,9 +32,9 @@ class DesignRow:
     better: Direction | None
     definition: str
 
-    def format_label(self, level: str | None) -> str:
+    def format_label(self, level: str) -> str:
         """Return the label in a table in which a unit of this level fails, such as ``power_domain``."""
-        return self.label.replace(f" {ANY_UNIT}", f" {(level or ANY_UNIT).replace('_', ' ')}")
+        return self.label.replace(f" {ANY_UNIT}", f" {level.replace('_', ' ')}")
 
     @property
     def display_unit(self) -> str:
@@ -80,9 +80,10 @@ def _list_rows() -> Iterator[DesignRow]:
         unit="B",
         better="higher",
         definition="The user data at which no disk exceeds the fill limit, before or after the repair of any one unit "
-        "of the reserved level or a smaller one, without a replacement. That level is the largest that any design of "
-        "the table can rebuild. A design that can rebuild only a smaller level shows that capacity, marked with its "
-        "level. A marked value meets no requirement and wins no objective.",
+        "of the reserved level or a smaller one, without a replacement. That level is the largest that `--incidents` "
+        "names, or else the largest level of `pangu.spread` before any variant is applied. Without that key it is the "
+        "rack, or the machine if there is one rack. A design that can rebuild only a smaller level shows that capacity, "
+        "marked with its level. A marked value meets no requirement and wins no objective.",
     )
     yield DesignRow(
         name="design.usd_per_year",
@@ -108,7 +109,7 @@ def _list_rows() -> Iterator[DesignRow]:
         "scenario's recurring faults. Without a rate for disks or machines, 2 % of the disks and 1 % of the machines "
         "are lost in a year. Without a rate for the loss of racks, 0.1 % of the racks are. The only rack of a cluster "
         "is never lost, nor is the rack of a host that was imported without one. A value without lost racks says so. "
-        "Beside a design that counts racks, it meets no requirement and wins no objective.",
+        "It can meet a requirement, but wins no objective against a design that counts racks.",
     )
     yield DesignRow(
         name="design.yearly_loss_bytes",

@@ -2,7 +2,7 @@
 name: plan
 question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bought for three years, and with which redundancy?
 description: >-
-  Run this with `feitian assess`, and add `--objective design.usd_per_year`. The variants are the candidates for the purchase.
+  Run this with `feitian assess`, and add `--incidents machine --objective design.usd_per_year`. The variants are the candidates.
   By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at the fill limit. With one machine as room to rebuild, capacity
   alone needs at least 19 machines for three replicas, and 10 for rs-4-2. The exit code is 1, as some candidates are too small.
 seed: 42

@@ -112,7 +112,7 @@ def test_incidents_must_not_replace_the_varied_key(case, capsys):
     ("options", "message"),
     [
         ("--vary condition=slow,normal", "select it with --set condition=NAME"),
-        ("--vary pangu.survey.fill_limit=70%,80%", "the same for all designs"),
+        ("--vary warmup=1s,2s", "the same for all designs"),
         ("--quick --objective design.yearly_loss_ratio", "design.yearly_loss_ratio is not measured with --quick"),
         ("--quick --metric pangu.repaired_bytes", "pangu.repaired_bytes is not measured with --quick"),
     ],

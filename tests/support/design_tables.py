@@ -21,7 +21,6 @@ from feitian_sim.experiments.assessment.table import Column, DesignTable
 from feitian_sim.pangu.durability.estimates import Estimate
 
 ASSUMPTIONS = Assumptions(
-    fill_limit=0.85,
     reserved_level="rack",
     faults=("2 % of disks fail in a year", "1 % of machines are lost in a year"),
     has_stated_faults=False,
@@ -83,6 +82,7 @@ def create_assessment(factor: float = 1.0, tolerated: Mapping[str, int] | None =
         usd_per_tb_year=100.0 * factor,
         limited_by=incidents["rack"][0],
         limiting_disk="r1/m0/d0",
+        limit_ratio=0.85,
         counts_rebalancer=False,
     )
     assessment = Assessment(
@@ -108,6 +108,7 @@ def create_table(designs: Mapping[str, Assessment | Sequence[Assessment]], **fie
             assessments=assessments,
             rejection_reason="" if assessments else "it needs 14 racks",
             setup=replace(SETUP, placement=name) if assessments else None,
+            fill_limit=0.85 if assessments else None,
             cells=list_cells(assessments, ASSUMPTIONS, switch if len(designs) > 1 else None),
         )
         columns.append(column)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.incidents import simulate_incidents
 from feitian_sim.experiments.assessment.layout import survey_layout
-from feitian_sim.experiments.assessment.model import Assumptions, RepairOutcome, Room, Survival, UnitLoss
+from feitian_sim.experiments.assessment.model import RepairOutcome, Room, Survival, UnitLoss
 from feitian_sim.experiments.assessment.room import measure_room
 from feitian_sim.experiments.assessment.survival import measure_survival
 from feitian_sim.pangu.survey.survey import Survey
@@ -24,7 +25,8 @@ def list_survival(loaded: Loaded) -> dict[str, Survival]:
 
 def list_losses(loaded: Loaded, level: str) -> tuple[UnitLoss, ...]:
     """Return the simulated losses of the units of a level."""
-    return simulate_incidents(Design(loaded), _assume(loaded, level), [level])[level]
+    design = Design(loaded)
+    return simulate_incidents(design, choose_assumptions(design, [level]), [level])[level]
 
 
 def find_outcome(loaded: Loaded, level: str) -> RepairOutcome:
@@ -34,7 +36,7 @@ def find_outcome(loaded: Loaded, level: str) -> RepairOutcome:
 
 def find_room(loaded: Loaded, reserved_level: str | None = None) -> Room:
     """Return the capacity with room to rebuild one unit of this level, or else at the fill limit alone."""
-    room = measure_room(Design(loaded), _assume(loaded, reserved_level))
+    room = measure_room(Design(loaded), reserved_level)
     assert isinstance(room, Room), room
     assert room.failure is None, room.failure
     return room
@@ -43,13 +45,3 @@ def find_room(loaded: Loaded, reserved_level: str | None = None) -> Room:
 def compute_usable_tb(loaded: Loaded, reserved_level: str | None = None) -> float:
     """Return the capacity of :func:`find_room` in TB."""
     return find_room(loaded, reserved_level).usable_bytes / 1e12
-
-
-def _assume(loaded: Loaded, reserved_level: str | None) -> Assumptions:
-    return Assumptions(
-        fill_limit=loaded.scenario.fill_limit,
-        reserved_level=reserved_level,
-        faults=(),
-        has_stated_faults=False,
-        outage_loss_ratio=0.01,
-    )

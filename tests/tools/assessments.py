@@ -167,10 +167,10 @@ def _run_loss(loaded: Loaded, incident: str, *settings: str, at: str = "60s") ->
 def check_room(case: Case) -> Iterator[Measurement]:
     """Yield by how many points the fullest disk exceeds the limit after losses with the usable data."""
     room = case.assessment.room
-    level = case.assumptions.reserved_level
-    if not isinstance(room, Room) or level is None:
+    if not isinstance(room, Room) or room.level is None:
         return
-    limit = min(case.assumptions.fill_limit, room.copy_limit)
+    level = room.level
+    limit = room.limit_ratio
     dataset = (case.design.loaded.data["pangu"].get("dataset") or {}) | {"bytes": f"{room.usable_bytes}B"}
     dataset.pop("fill", None)
     settings = [format_replacement("pangu.dataset", dataset), "load=[]", "duration=60d", "sample_every=30d"]

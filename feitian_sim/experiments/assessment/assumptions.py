@@ -1,27 +1,44 @@
-"""Chooses what all designs of one table share. :mod:`.tasks` raises the level to the largest of any design."""
+"""Chooses what all designs of one table share. It follows from the file and the command, never from the candidates."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions
 from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO, select_yearly_faults
-from feitian_sim.experiments.assessment.room import choose_reserved_level
+from feitian_sim.faults.cluster_names import find_placeholder_racks
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.design_rows import LEVELS
+from feitian_sim.scenario.model import Scenario
 
 
-def choose_assumptions(today: Design) -> Assumptions:
-    """Return the assumptions of a table whose only design is ``today``.
+def choose_reserved_level(scenario: Scenario, incidents: Sequence[str] = ()) -> str:
+    """Return the level of the reserve, of the worst repair and of the run with clients.
 
-    Raises ScenarioError if its data cannot be placed.
+    It is the largest level among ``incidents``; ``all``, ``growth`` and named units are no levels. Otherwise it is the
+    largest level of ``pangu.spread`` in ``scenario``, which is the file before any variant is applied. Without that key
+    it is the rack, or the machine if the cluster has one rack or no known rack.
     """
-    return describe_assumptions(today.loaded, choose_reserved_level(today))
+    if named := [level for level in LEVELS if level in incidents]:
+        return named[-1]
+    if scenario.pangu is not None and scenario.pangu.spread is not None:
+        limits = scenario.pangu.spread.model_dump(exclude_none=True)
+        return max(limits, key=LEVELS.index)
+    rack_count = len(scenario.cluster.rack_names)
+    has_known_racks = len(find_placeholder_racks(scenario.cluster)) < rack_count
+    return "rack" if rack_count > 1 and has_known_racks else "machine"
 
 
-def describe_assumptions(loaded: Loaded, reserved_level: str | None) -> Assumptions:
+def choose_assumptions(today: Design, incidents: Sequence[str] = ()) -> Assumptions:
+    """Return the assumptions of a table of the scenario of ``today``, with these ``incidents``."""
+    return describe_assumptions(today.loaded, choose_reserved_level(today.loaded.scenario, incidents))
+
+
+def describe_assumptions(loaded: Loaded, reserved_level: str) -> Assumptions:
     """Return the assumptions of a scenario, with this level. It needs no layout."""
     faults = select_yearly_faults(loaded)
     return Assumptions(
-        fill_limit=loaded.scenario.fill_limit,
         reserved_level=reserved_level,
         faults=faults.describe(),
         has_stated_faults=not faults.device_defaults,

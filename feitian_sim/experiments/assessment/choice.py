@@ -10,16 +10,18 @@ from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
 from feitian_sim.experiments.assessment.rows import (
     SWITCH,
+    YEARLY_ROWS,
     define_row,
-    exclude_uncounted_racks,
     format_label,
     get_display_unit,
     list_cells,
+    list_contenders,
 )
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.experiments.results.statistics import interval
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
+from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import PROBABILITY, format_quantity
 from feitian_sim.scenario.design_rows import PREFIX, find_row
 from feitian_sim.scenario.expectations import Expectation
@@ -44,7 +46,8 @@ def choose_design(
     """Return the table with what each design misses, and with the choice.
 
     A requirement must hold in every layout. A missing value, one that is not comparable, and one from a repair that
-    fails meet no requirement and win no objective. A design that was rejected takes no part.
+    fails meet no requirement and win no objective. A design that was rejected takes no part. Whether a design meets a
+    requirement does not depend on the other designs.
     """
     columns = []
     for column in table.columns:
@@ -53,10 +56,12 @@ def choose_design(
         missed_rows = tuple(dict.fromkeys(name for name, _ in misses))
         columns.append(replace(column, missed=tuple(miss for _, miss in misses), missed_rows=missed_rows))
     by_name = {column.name: column for column in columns if column.assessments}
-    candidates = [
-        Candidate(name=name, misses=column.missed, value=_get_value(column.cells.get(objective or "", _ABSENT)))
-        for name, column in by_name.items()
-    ]
+    passing = [column for column in by_name.values() if not column.missed]
+    values = {
+        column.name: _get_value(column.cells.get(objective or "", _ABSENT))
+        for column in list_contenders(passing, objective or "")
+    }
+    candidates = [Candidate(name=name, misses=column.missed, value=values.get(name)) for name, column in by_name.items()]
     goal = None
     if objective is not None:
         row = define_row(objective, metrics)
@@ -71,6 +76,8 @@ def choose_design(
     if goal is not None and choice.chosen:
         first, *others = choice.sentences
         choice = replace(choice, sentences=(first, *_qualify_choice(table, choice, candidates, goal), *others))
+    if not set(YEARLY_ROWS).isdisjoint([objective, *(line.metric for line in requirements)]):
+        choice = replace(choice, sentences=(*choice.sentences, *_describe_uncounted_racks(list(by_name.values()))))
     return replace(
         table,
         columns=tuple(columns),
@@ -98,6 +105,18 @@ def _qualify_choice(
         yield f"The runner-up is {name} ({value}). Each has one layout: --runs 5 tests whether the difference is chance."
 
 
+def _describe_uncounted_racks(columns: Sequence[Column]) -> Iterator[str]:
+    """Yield a sentence on the designs whose annual probability counts no lost racks, if that of another does."""
+    name = YEARLY_ROWS[0]
+    contenders = {column.name for column in list_contenders(columns, name)}
+    estimated = [column.name for column in columns if column.cells.get(name, _ABSENT).value is not None]
+    if uncounted := [design for design in estimated if design not in contenders]:
+        yield (
+            f"With {join_words(uncounted)}, the annual probability of data loss counts no lost rack, so it is not "
+            "compared with that of the other designs."
+        )
+
+
 def _describe_row(table: DesignTable, name: str, metrics: MetricTable) -> str:
     row = define_row(name, metrics)
     values = {column.name: _get_value(column.cells.get(name, _ABSENT)) for column in table.columns}
@@ -105,9 +124,10 @@ def _describe_row(table: DesignTable, name: str, metrics: MetricTable) -> str:
 
 
 def _list_layouts(table: DesignTable, column: Column) -> list[dict[str, Cell]]:
-    switch = {SWITCH: column.cells[SWITCH]} if SWITCH in column.cells else {}
-    layouts = [list_cells([assessment], table.assumptions) | switch for assessment in column.assessments]
-    return [exclude_uncounted_racks(cells, table.columns) for cells in layouts]
+    # The current design has no data to move, also in a table that has no other design, and so no such row.
+    is_current = column.label == table.columns[0].label
+    switch = column.cells.get(SWITCH, Cell(value=0.0) if is_current else _ABSENT)
+    return [list_cells([assessment], table.assumptions) | {SWITCH: switch} for assessment in column.assessments]
 
 
 def _get_value(cell: Cell) -> float | None:

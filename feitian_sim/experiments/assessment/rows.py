@@ -65,14 +65,13 @@ def counts_racks(column: Column) -> bool:
     return any(isinstance(each.yearly, Risk) and not each.yearly.rack_caveat for each in column.assessments)
 
 
-def exclude_uncounted_racks(cells: Mapping[str, Cell], columns: Iterable[Column]) -> dict[str, Cell]:
-    """Return a design's cells. A yearly risk without racks is not comparable if any of the ``columns`` counts racks."""
-    if not any(map(counts_racks, columns)):
-        return dict(cells)
-    return {
-        name: replace(cell, is_comparable=False) if name in YEARLY_ROWS and cell.qualifier else cell
-        for name, cell in cells.items()
-    }
+def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
+    """Return those of the ``columns`` that can win a row against the others.
+
+    A yearly risk that counts no lost racks wins nothing against one that does.
+    """
+    counting = [column for column in columns if counts_racks(column)]
+    return counting if name in YEARLY_ROWS and counting else list(columns)
 
 
 def list_rows(columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None) -> tuple[RowDefinition, ...]:
@@ -87,12 +86,22 @@ def tabulate_design(
     *,
     scenario: str,
     name: str,
+    fill_limit: float,
     setup: Setup | None = None,
     switch: Migration | Missing | None = None,
 ) -> DesignTable:
     """Return the table of one design with one layout, whose column is called ``name``."""
     cells = list_cells([assessment], assumptions, switch)
-    column = Column(label=name, name=name, axes={}, assessments=(assessment,), switch=switch, setup=setup, cells=cells)
+    column = Column(
+        label=name,
+        name=name,
+        axes={},
+        assessments=(assessment,),
+        switch=switch,
+        setup=setup,
+        fill_limit=fill_limit,
+        cells=cells,
+    )
     return DesignTable(
         scenario=scenario, question="", assumptions=assumptions, rows=list_rows([cells]), columns=(column,)
     )
@@ -111,16 +120,8 @@ def format_label(table: DesignTable, row: RowDefinition) -> str:
     """Return the label of a row, with the level of what fails in this table."""
     if not row.name.startswith(PREFIX):
         return row.label
-    if find_section(row.name) is Section.CLIENTS:
-        return find_row(row.name).format_label(find_level_of_clients(table))
     is_named = bool(split_row_name(row.name)[1])
     return row.label if is_named else find_row(row.name).format_label(table.assumptions.reserved_level)
-
-
-def find_level_of_clients(table: DesignTable) -> str | None:
-    """Return the level of the unit that the runs with clients lose; None if there are no such runs."""
-    runs = (assessment.clients for column in table.columns for assessment in column.assessments)
-    return next((run.level for run in runs if isinstance(run, Clients)), None)
 
 
 def get_display_unit(row: RowDefinition) -> str:
@@ -263,7 +264,7 @@ def _list_risk_cells(risk: Risk | Missing, chance_name: str, size_name: str = ""
         yield size_name, Cell(value=risk.size_bytes.value, qualifier=risk.rack_caveat)
 
 
-def _list_incident_cells(incidents: Mapping[str, Sequence[UnitLoss]], reserved_level: str | None) -> _Cells:
+def _list_incident_cells(incidents: Mapping[str, Sequence[UnitLoss]], reserved_level: str) -> _Cells:
     if reserved_level == "zone" and reserved_level not in incidents:
         # A cluster without zones is all in one.
         yield from ((name, Cell(value=None, outcome=RepairOutcome.LOST)) for name in WORST_ROWS)

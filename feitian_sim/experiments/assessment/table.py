@@ -68,6 +68,8 @@ class Column:
     missed_rows: tuple[str, ...] = ()
     #: None if the design is not valid.
     setup: Setup | None = None
+    #: Its ``pangu.survey.fill_limit``; None if the design is not valid.
+    fill_limit: float | None = None
 
     @property
     def survey(self) -> Survey | None:

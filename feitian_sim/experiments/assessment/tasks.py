@@ -1,8 +1,6 @@
 """Assesses the variants of a study, in tasks that any engine can execute and that a resumed study reuses.
 
-There is one task for each design and layout, and all can start at once. The designs share the reserved level, the largest
-that any of them can rebuild. So a task first finds the level of its own design, and continues only if no other design can
-have a larger one, which is the usual case. Otherwise a second task assesses the design once the shared level is known.
+There is one task for each design and layout. All can start at once, since no value depends on the other candidates.
 A process keeps today's design from task to task, since the switch to every other design needs it.
 """
 
@@ -17,8 +15,8 @@ from typing import Any
 from feitian_sim.experiments.assessment.assess import assess, assess_too_small
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import TOO_SMALL, Assessment, Assumptions, Migration, Missing, Risk, Section
-from feitian_sim.experiments.assessment.room import choose_reserved_level, has_larger_units, shrink_to_fit
-from feitian_sim.experiments.assessment.rows import LEVELS, SWITCH, exclude_uncounted_racks, list_cells, list_rows
+from feitian_sim.experiments.assessment.room import shrink_to_fit
+from feitian_sim.experiments.assessment.rows import SWITCH, list_cells, list_rows
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
 from feitian_sim.experiments.results.confinement import confined, remove
@@ -35,8 +33,6 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins.loader import blaming
 
 _Notify = Callable[[str], None]
-#: The sections that depend on the reserved level.
-_LEVEL_SECTIONS = frozenset({Section.INCIDENTS, Section.ROOM, Section.CLIENTS, Section.UTILISATION})
 #: Today's design, if this process has it.
 _kept: list[Design] = []
 
@@ -46,13 +42,7 @@ class _Request:
     """What one task assesses."""
 
     run: int
-    #: The lowest among the designs.
-    fill_limit: float
-    #: Whether the task finds the reserved level of its design, in place of ``reserved_level``.
-    finds_level: bool
-    reserved_level: str | None = None
-    #: The levels that another design might exceed. A task that finds one of them returns only its assumptions.
-    exceedable_levels: tuple[str | None, ...]
+    reserved_level: str
     sections: tuple[Section, ...]
     incidents: tuple[str, ...]
     metrics: tuple[str, ...]
@@ -69,7 +59,7 @@ class _Request:
 class _Result:
     """The document of a task. A design that cannot be placed is a result, not a failure."""
 
-    #: Those of a table with only this design, but for the request's fill limit and level. None if it is rejected.
+    #: Those of a table with only this design. None if it is rejected.
     assumptions: Assumptions | None = None
     assessment: Assessment | None = None
     switch: Migration | Missing | None = None
@@ -81,6 +71,7 @@ def assess_designs(
     context: Context,
     sections: Collection[Section],
     *,
+    reserved_level: str,
     incidents: Sequence[str] = (),
     metrics: Sequence[str] = (),
     today: Point | None = None,
@@ -98,16 +89,12 @@ def assess_designs(
     points = _list_points(study, today)
     accepted = [point for point in points if point not in study.rejected]
     today_spec = _create_spec(study.variants[points[0]]) if measures_switch and points[0] in accepted else None
-    fill_limit = min(variant.scenario.fill_limit for variant in study.variants.values())
     requests = {}
     for point in accepted:
-        exceedable_levels = _list_exceedable_levels(study, point)
         for run in range(layouts):
             requests[point, run] = _Request(
                 run=run,
-                fill_limit=fill_limit,
-                finds_level=not _LEVEL_SECTIONS.isdisjoint(sections),
-                exceedable_levels=exceedable_levels,
+                reserved_level=reserved_level,
                 sections=tuple(section for section in sections if run == 0 or section is not Section.LAYOUT),
                 incidents=tuple(incidents),
                 metrics=tuple(metrics),
@@ -118,7 +105,7 @@ def assess_designs(
             )
     earlier_phase = context.phase
     try:
-        results = yield from _assess_at_shared_level(study, context, requests)
+        results = yield from _execute(study, context, requests)
     finally:
         context.phase = earlier_phase
         _kept.clear()
@@ -145,7 +132,6 @@ def assess_designs(
         if has_switch and own and point == first:
             column = replace(column, cells=column.cells | {SWITCH: Cell(value=0.0)})
         columns.append(column)
-    columns = [replace(column, cells=exclude_uncounted_racks(column.cells, columns)) for column in columns]
     return DesignTable(
         scenario=study.base.scenario.name,
         question=study.base.scenario.question or "",
@@ -155,35 +141,13 @@ def assess_designs(
     )
 
 
-def _list_exceedable_levels(study: Study, point: Point) -> tuple[str | None, ...]:
-    """Return the reserved levels beyond which a design other than that of ``point`` might rebuild a unit."""
-    clusters = [variant.scenario.cluster for other, variant in study.variants.items() if other != point]
-    return tuple(level for level in (None, *LEVELS) if any(has_larger_units(cluster, level) for cluster in clusters))
-
-
-def _assess_at_shared_level(
+def _execute(
     study: Study, context: Context, requests: Mapping[tuple[Point, int], _Request]
 ) -> Steps[dict[tuple[Point, int], _Result]]:
-    """Return the result for each point and layout, at the largest level that the first layout of any design has."""
+    """Return the result for each point and layout."""
     context.phase = "assessing the designs"
-    results = yield from _execute(study, context, requests, is_second=False)
-    found = {key: result.assumptions.reserved_level for key, result in results.items() if result.assumptions is not None}
-    level = max((own for (_, run), own in found.items() if run == 0 and own), key=LEVELS.index, default=None)
-    second_requests = {
-        key: replace(requests[key], finds_level=False, reserved_level=level)
-        for key, own in found.items()
-        if own != level or results[key].assessment is None
-    }
-    if second_requests:
-        results |= yield from _execute(study, context, second_requests, is_second=True)
-    return results
-
-
-def _execute(
-    study: Study, context: Context, requests: Mapping[tuple[Point, int], _Request], *, is_second: bool
-) -> Steps[dict[tuple[Point, int], _Result]]:
     tasks = [
-        _create_task(study, context, point, _locate(context, point, run, is_second=is_second), request)
+        _create_task(study, context, point, _locate(context, point, run), request)
         for (point, run), request in requests.items()
     ]
     return dict(zip(requests, map(_read_result, (yield tasks)), strict=True))
@@ -191,12 +155,9 @@ def _execute(
 
 def list_design_basis(study: Study, context: Context, layouts: int = 1) -> tuple[Basis, ...]:
     """Return the tasks of :func:`assess_designs` by variant, from which the runner collects the diagnostics."""
-
-    def locate_last(point: Point, run: int) -> Path:
-        has_second = _locate(context, point, run, is_second=True) in context.outcomes
-        return _locate(context, point, run, is_second=has_second)
-
-    return tuple(Basis(point.name, tuple(locate_last(point, run) for run in range(layouts))) for point in study.points)
+    return tuple(
+        Basis(point.name, tuple(_locate(context, point, run) for run in range(layouts))) for point in study.points
+    )
 
 
 def _include_zones(assumptions: Assumptions, others: Sequence[Loaded]) -> Assumptions:
@@ -215,9 +176,8 @@ def _list_points(study: Study, today: Point | None) -> list[Point]:
     return sorted(points, key=lambda point: point != today)
 
 
-def _locate(context: Context, point: Point, run: int, *, is_second: bool) -> Path:
-    folder = confined(context.folder, "runs", "designs", point.folder)
-    return run_folder(folder / "shared-level" if is_second else folder, run)
+def _locate(context: Context, point: Point, run: int) -> Path:
+    return run_folder(confined(context.folder, "runs", "designs", point.folder), run)
 
 
 def _create_error(study: Study, reasons: dict[Point, str]) -> ScenarioError:
@@ -276,10 +236,7 @@ def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any
     design = _get_today(loaded, notify) if is_kept else Design(loaded, request.run, notify)
     # Without another design to compare with, data that does not fit is an error of the input.
     shrunk = design if request.is_alone else shrink_to_fit(design)
-    level = choose_reserved_level(shrunk) if request.finds_level else request.reserved_level
-    assumptions = replace(describe_assumptions(loaded, level), fill_limit=request.fill_limit)
-    if request.finds_level and level in request.exceedable_levels:
-        return dump_record(_Result(assumptions=assumptions))
+    assumptions = describe_assumptions(loaded, request.reserved_level)
     if shrunk is not design:
         too_small = assess_too_small(design, shrunk, assumptions, request.sections)
         no_switch = None if request.switch_from is None else Missing(TOO_SMALL)
@@ -326,5 +283,6 @@ def _create_column(
         rejection_reason=rejection_reason,
         switch=switch,
         setup=describe_setup(study.variants[point]) if point in study.variants else None,
+        fill_limit=study.variants[point].scenario.fill_limit if point in study.variants else None,
         cells=list_cells(assessments, assumptions, switch),
     )

@@ -12,7 +12,6 @@ from feitian_sim.experiments.assessment.assumptions import choose_assumptions
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import (
     Assessment,
-    Assumptions,
     Missing,
     RepairOutcome,
     Section,
@@ -46,17 +45,20 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
         assumptions = choose_assumptions(design)
         assessment = assess(design, assumptions, SECTIONS)
     name = loaded.scenario.name
-    lines = [*describe_today(assessment, assumptions), *describe_safer_spread(loaded, assessment)]
+    fill_limit = loaded.scenario.fill_limit
+    lines = [*describe_today(assessment, fill_limit), *describe_safer_spread(loaded, assessment)]
     if not isinstance(assessment.survival, Missing):
         cluster = loaded.scenario.cluster
         has_racks = len(find_placeholder_racks(cluster)) < len(cluster.rack_names)
         levels = [level for level in assessment.survival if has_racks or level.level != "rack"]
         assessment = replace(assessment, survival=tuple(replace(level, quorums=()) for level in levels))
-    table = tabulate_design(assessment, assumptions, scenario=name, name=name, setup=describe_setup(loaded))
+    table = tabulate_design(
+        assessment, assumptions, scenario=name, name=name, fill_limit=fill_limit, setup=describe_setup(loaded)
+    )
     return lines, replace(table, rows=tuple(row for row in table.rows if row.name not in COST_ROWS))
 
 
-def describe_today(assessment: Assessment, assumptions: Assumptions) -> list[str]:
+def describe_today(assessment: Assessment, fill_limit: float) -> list[str]:
     """Return a line for each level, on what the loss of one unit does at the current fill."""
     if isinstance(assessment.survival, Missing):
         return [f"The effect of a loss is unknown: {assessment.survival.reason}."]
@@ -68,7 +70,7 @@ def describe_today(assessment: Assessment, assumptions: Assumptions) -> list[str
         alike = (each.level for each in assessment.survival if each.unit_count == survival.unit_count)
         losses = next((incidents[level] for level in (survival.level, *alike) if level in incidents), ())
         if survival.tolerated and losses:
-            line += f" {_describe_rebuild(losses, assumptions.fill_limit)}."
+            line += f" {_describe_rebuild(losses, fill_limit)}."
         lines.append(line)
     return lines
 

@@ -36,6 +36,8 @@ _SHARED_KEYS = (
     "pangu.model",
     "pangu.survey",
 )
+#: The one key within these that each design has for itself.
+_FILL_LIMIT = ("pangu", "survey", "fill_limit")
 
 
 def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
@@ -55,7 +57,7 @@ def load_designs(request: StudyRequest, *, allows_unbatched: bool) -> Study:
     for point, variant in study.variants.items():
         try:
             derived = _derive(
-                variant, written.scenario, allows_unbatched=allows_unbatched, is_alone=len(study.variants) == 1
+                variant, study.unvaried, allows_unbatched=allows_unbatched, is_alone=len(study.variants) == 1
             )
             variants[point] = _locate_warnings(derived, request.overrides)
         except PluginError:
@@ -119,7 +121,7 @@ def _check_not_shared(scenario: Scenario, axes: Axes) -> None:
 
 def _find_shared(scenario: Scenario, key: str, values: Sequence[str]) -> Assignment | None:
     shared = [tuple(name.split(".")) for name in (*_SHARED_KEYS, *list_other_systems(scenario))]
-    assignments = list_assignments(scenario, key, values)
+    assignments = [each for each in list_assignments(scenario, key, values) if not each.is_within(_FILL_LIMIT)]
     return next((assignment for assignment in assignments if any(map(assignment.is_within, shared))), None)
 
 

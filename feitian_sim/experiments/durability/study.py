@@ -21,6 +21,7 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
+from feitian_sim.experiments.assessment.assumptions import choose_reserved_level
 from feitian_sim.experiments.assessment.model import Risk, Section
 from feitian_sim.experiments.assessment.risks import is_usual_year
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
@@ -90,7 +91,8 @@ class Durability(StudyKind):
         # The cost orders the variants that reach the target.
         needs_cost = self.target is not None and count > 1
         sections = (*_SECTIONS, Section.ROOM) if needs_cost else _SECTIONS
-        table = yield from assess_designs(study, context, sections, yearly_risks=yearly_risks)
+        level = choose_reserved_level(study.unvaried)
+        table = yield from assess_designs(study, context, sections, reserved_level=level, yearly_risks=yearly_risks)
         document = _document(study.base, study.axes, done, failed, table, self.target)
         write_json(context.folder / self.document_file, document)
         _write_csv(context.folder / "summary.csv", document)
@@ -161,9 +163,6 @@ def _document(
     done = [_add_design_figures(variant, columns[variant["label"]]) for variant in done]
     for variant in done:
         variant["reaches_target"] = None if target is None else _reaches(variant, target)
-        yearly = columns[variant["label"]].cells.get("design.yearly_loss_ratio")
-        if variant["reaches_target"] == "yes" and yearly is not None and not yearly.is_comparable:
-            variant["reaches_target"] = "uncertain"
     reaching = sorted(
         (variant for variant in done if variant["reaches_target"] == "yes"),
         key=lambda variant: variant["figures"].get(COST, {}).get("value") or math.inf,

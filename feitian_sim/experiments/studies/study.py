@@ -31,6 +31,7 @@ from feitian_sim.kernel.units import rounded_size
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.layouts import compute_layout_key
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
@@ -123,6 +124,17 @@ class Study:
     diagnostics: tuple[Diagnostic, ...] = ()
     #: The preset of each key that has its value from one, for a kind that reports it.
     preset_keys: dict[str, str] = field(default_factory=dict)
+    #: The overrides as they were given. Those of ``base`` have the settings of a selected variant in place of its name.
+    given_overrides: tuple[str, ...] = ()
+
+    @cached_property
+    def unvaried(self) -> Scenario:
+        """The scenario before any variant is applied, even one that ``--set variant=NAME`` selects."""
+        base = self.base
+        overrides = [override for override in self.given_overrides if override.partition("=")[0].strip() != VARIANT]
+        if len(overrides) == len(self.given_overrides):
+            return base.scenario
+        return load(base.origin, overrides, data=base.data_dirs, subsystems=base.scenario.subsystems, lint=False).scenario
 
     @cached_property
     def points(self) -> tuple[Point, ...]:
@@ -282,7 +294,7 @@ def study_of(
         raise ScenarioError(f"no point gives a valid scenario; the first: {next(iter(rejected.values()))}")
     axes = _axes_over(variants) if listed else axes
     _check_folders(axes)
-    return Study(kind, base, axes, variants, rejected, bool(listed))
+    return Study(kind, base, axes, variants, rejected, bool(listed), given_overrides=tuple(overrides))
 
 
 def axes_of(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axes:

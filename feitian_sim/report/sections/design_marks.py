@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.experiments.assessment.choice import is_tie
 from feitian_sim.experiments.assessment.model import RepairOutcome, Room
-from feitian_sim.experiments.assessment.rows import PREFIX, find_row, split_row_name
+from feitian_sim.experiments.assessment.rows import PREFIX, find_row, list_contenders, split_row_name
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable
 from feitian_sim.report.model import Mark
 
@@ -54,7 +54,7 @@ def _is_failing(table: DesignTable, column: Column, name: str) -> bool:
     if name in CAPACITY_ROWS:
         rooms = (assessment.room for assessment in column.assessments)
         return any(isinstance(room, Room) and room.stored_bytes > cell.value for room in rooms)
-    return split_row_name(name)[0] in FILL_ROWS and cell.value > table.assumptions.fill_limit
+    return split_row_name(name)[0] in FILL_ROWS and column.fill_limit is not None and cell.value > column.fill_limit
 
 
 def _has_failed_repair(cell: Cell) -> bool:
@@ -70,7 +70,7 @@ def _find_best(table: DesignTable, name: str) -> Column | None:
     is_lower = find_row(name).better == "lower"
     rivals = [
         (cell.value, column)
-        for column in table.columns
+        for column in list_contenders(table.columns, name)
         if (cell := column.cells.get(name)) and cell.value is not None and cell.is_comparable
         if not _has_failed_repair(cell)
     ]

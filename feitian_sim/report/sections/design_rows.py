@@ -12,7 +12,6 @@ from feitian_sim.experiments.assessment.rows import (
     PREFIX,
     SWITCH,
     UTILISATION,
-    find_level_of_clients,
     find_section,
     format_label,
     get_display_unit,
@@ -43,9 +42,9 @@ GROUPS: dict[str, tuple[Section | None, ...]] = {
 _NO_CELL = Cell(value=None)
 
 
-def name_level(level: str | None) -> str:
+def name_level(level: str) -> str:
     """Return a level as words, such as ``power domain``."""
-    return (level or "unit").replace("_", " ")
+    return level.replace("_", " ")
 
 
 def name_incident(incident: str) -> str:
@@ -69,11 +68,20 @@ def find_resources(table: DesignTable) -> dict[str, list[str]]:
     return designs
 
 
+def group_by_fill_limit(table: DesignTable) -> dict[str, list[str]]:
+    """Return the names of the designs by their formatted fill limit."""
+    designs: dict[str, list[str]] = {}
+    for column in table.columns:
+        if column.fill_limit is not None:
+            designs.setdefault(format_quantity(column.fill_limit, "ratio"), []).append(column.name)
+    return designs
+
+
 def list_rows(table: DesignTable) -> list[Row | Heading]:
     """Return the formatted rows under their headings, with a cell for each design. The metrics of runs come last."""
     own = [row for row in table.rows if row.name.startswith(PREFIX)]
     groups = {title: [row for row in own if find_section(row.name) in sections] for title, sections in GROUPS.items()}
-    groups[f"Run with a {name_level(find_level_of_clients(table))} failure"] = [
+    groups[f"Run with a {name_level(table.assumptions.reserved_level)} failure"] = [
         row for row in table.rows if row not in own
     ]
     rows: list[Row | Heading] = []
@@ -111,7 +119,8 @@ def _format_row(table: DesignTable, row: RowDefinition) -> Row:
 def _describe_limit(table: DesignTable, name: str) -> str:
     """Return what the values of a row are held against, in parentheses after a space; "" if nothing."""
     if split_row_name(name)[0] in FILL_ROWS:
-        return f" (limit {format_quantity(table.assumptions.fill_limit, 'ratio')})"
+        limits = list(group_by_fill_limit(table))
+        return f" (limit {limits[0]})" if len(limits) == 1 else ""
     rooms = (assessment.room for column in table.columns for assessment in column.assessments)
     amounts = {format_quantity(room.stored_bytes, "B") for room in rooms if isinstance(room, Room)}
     return f" ({amounts.pop()} stored)" if name == CAPACITY_ROWS[0] and len(amounts) == 1 else ""

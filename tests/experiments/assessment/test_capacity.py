@@ -74,7 +74,7 @@ def test_a_code_on_as_many_hosts_has_a_capacity_and_a_price(tmp_path: Path) -> N
     assert table.chosen == ("replicas",)
 
 
-def test_the_level_is_the_largest_that_any_design_rebuilds(tmp_path: Path) -> None:
+def test_a_design_that_cannot_rebuild_the_reserved_level_has_a_marked_capacity(tmp_path: Path) -> None:
     """Case capacity-has-no-plain-figure: a machine holds 80 GB x 85 % / 3 = 22.7 GB.
 
     Three machines rebuild only one of a machine's four disks. Four machines rebuild one of them.
@@ -108,10 +108,13 @@ def test_a_design_without_zones_loses_its_data_with_the_zone_of_the_table(tmp_pa
     """With clients, on unequal hardware. Only four zones leave a place for the third replica of a lost one."""
     scenario = create_scenario(machines=1, disks=1, capacity_gb=10, data_gb=3, spread=None)
     kinds = [{"name": "old", "racks": 4}, {"name": "new", "racks": 4, "machine": {"disk": {"capacity": "20GB"}}}]
-    scenario["cluster"] |= {"racks": 8, "machines": kinds}
+    scenario["cluster"] |= {"racks": 8, "machines": kinds, "zones": 4}
+    scenario["pangu"]["spread"] = {"zone": 1}
     scenario["pangu"]["request_budget"] = 2000
     scenario["load"] = [{"kind": "read", "arrival": {"kind": "poisson", "rate": "5/s"}}]
-    table = assess_both_ways(tmp_path, scenario, {"flat": {}, "zoned": {"cluster.zones": 4}}, quick=False)
+    table = assess_both_ways(
+        tmp_path, scenario, {"flat": {"cluster.zones": None, "pangu.spread": None}, "zoned": {}}, quick=False
+    )
     flat = list_cells(table)["flat"]
     assert table.assumptions.reserved_level == "zone"
     assert flat[USABLE].qualifier == "room for a machine only"

@@ -35,7 +35,7 @@ from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.reference.glossary import meanings
 from tests.support.paths import REPOSITORY
 
-ASSUMPTIONS = Assumptions(fill_limit=0.85, reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)
+ASSUMPTIONS = Assumptions(reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=0)
 PLANNED = {
     "name": "planned",
     "duration": "30m",

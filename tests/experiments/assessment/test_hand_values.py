@@ -125,6 +125,7 @@ CASES = {
             "worst_last_copy_s": DETECTION_S + 32 * COPY_S,
             "worst_fill_ratio": 3 * 0.1 / 4,
         },
+        incidents=("all", "zone"),
     ),
     # With three replicas on four machines, the other three end with all 20 chunks. No chunk is left with one replica.
     "a named unit": Case(
@@ -153,6 +154,7 @@ CASES = {
             "throughput_repair_per_s": 1 / (0.35 + 0.2 * 5 / 4),
         },
         tolerance_ratio=0.02,
+        incidents=("disk",),
     ),
     # The largest writes make the p99, and the median is a third lower.
     "writes": Case(
@@ -189,7 +191,7 @@ def compute_values(
     design: Design, sections: tuple[Section, ...], incidents: tuple[str, ...], current: Design | None = None
 ) -> dict[str, float | None]:
     """Return the design's column, by the names of the rows without the prefix."""
-    assumptions = choose_assumptions(design)
+    assumptions = choose_assumptions(design, incidents)
     assessment = assess(design, assumptions, sections, incidents)
     switch = None if current is None else measure_switch(current, design)
     return {name.removeprefix(PREFIX): cell.value for name, cell in list_cells([assessment], assumptions, switch).items()}

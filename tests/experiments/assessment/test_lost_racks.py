@@ -35,12 +35,10 @@ def create_design(*settings: str) -> Design:
     return Design(load_text(CELL, overrides=settings))
 
 
-def run_command(
-    folder: Path, command: str, *options: str, code: ExitCode = ExitCode.DONE, text: str = CELL
-) -> dict[str, Any]:
+def run_command(folder: Path, command: str, *options: str, text: str = CELL) -> dict[str, Any]:
     (folder / "cell.yaml").write_text(text, encoding="utf-8")
     call = [command, str(folder / "cell.yaml"), *options, "-o", str(folder / "out"), "--no-figures", "-q", "-j", "1"]
-    assert invoke(call) == code
+    assert invoke(call) == ExitCode.DONE
     (path,) = folder.glob(f"out/*/{'assessment' if command == 'assess' else command}.json")
     return json.loads(path.resolve().read_text())
 
@@ -137,12 +135,12 @@ def test_a_code_that_one_rack_destroys_loses_data_at_the_rate_of_racks():
 def test_one_rack_loses_only_against_a_design_that_counts_racks(tmp_path: Path, capsys, axis, qualified):
     cluster = "cluster={racks: 1, machines_per_rack: 4, machine: {disks: 1, disk: {capacity: 20GB}}}"
     options = "--set", cluster, "--set", f"expect=[{YEARLY} < 1%]", "--objective", YEARLY, "--incidents", "disk"
-    code = ExitCode.DONE if all(qualified) else ExitCode.FAILED
-    table = run_command(tmp_path, "assess", "--vary", axis, *options, code=code)
+    table = run_command(tmp_path, "assess", "--vary", axis, *options)
     cells = [column["cells"][YEARLY] for column in table["columns"]]
     assert table["chosen"] == [table["columns"][1]["label"]]
     assert ["one rack" in cell["qualifier"] for cell in cells] == qualified
-    assert [cell["is_comparable"] for cell in cells] == [all(qualified), True]
+    assert not any(column["missed"] for column in table["columns"])
+    assert any("counts no lost rack" in sentence for sentence in table["answer"]) != all(qualified)
     screen = " ".join(capsys.readouterr().out.split())
     assert "the only rack" in screen
     assert ("0.1 % a year" in screen and "machine_loss_probability" in screen) != all(qualified)

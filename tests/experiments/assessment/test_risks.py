@@ -41,9 +41,7 @@ pangu: {model: batched, dataset: {bytes: 3TB}}
 """
 DISKS = f"{{kind: disk-fail, rate: 2%/year, replace_after: 2d, {ALL}}}"
 OUTAGE = 'kind: rack-power-loss, duration: 1h, machine_loss_probability: 1%, target: {rack: "*", mode: all}'
-ASSUMPTIONS = Assumptions(
-    fill_limit=0.85, reserved_level=None, faults=(), has_stated_faults=False, outage_loss_ratio=OUTAGE_LOSS_RATIO
-)
+ASSUMPTIONS = Assumptions(reserved_level="rack", faults=(), has_stated_faults=False, outage_loss_ratio=OUTAGE_LOSS_RATIO)
 
 
 def create_design(*settings: str) -> Design:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -41,7 +40,7 @@ def create_design(cluster: Node, pangu: Node, **keys: Any) -> Design:
 
 
 def assess_alone(design: Design, section: Section, *incidents: str) -> Assessment:
-    return assess(design, choose_assumptions(design), [section], incidents)
+    return assess(design, choose_assumptions(design, incidents), [section], incidents)
 
 
 def find_room(design: Design) -> Room:
@@ -186,26 +185,6 @@ def test_typical_units_hold_the_mean_bytes_of_a_large_level() -> None:
 
 
 @pytest.mark.parametrize(
-    ("cluster", "pangu", "level"),
-    [
-        (create_cluster(4), {"dataset": {"fill": "90%"}}, "machine"),
-        (create_cluster(3), {}, "disk"),
-        # Five pieces do not fit on the four disks that are left, although some of them are rebuilt.
-        (create_cluster(3), {"redundancy": "rs-3-2"}, "disk"),
-        (create_cluster(3, disks=1), {}, None),
-        (create_cluster(3, machines=2), {}, "machine"),
-        (create_cluster(4, machines=2), {"dataset": {"fill": "85%"}}, "rack"),
-        (create_cluster(8, zones=4), {}, "zone"),
-        (create_cluster(6, zones=3), {}, "machine"),
-    ],
-)
-def test_the_reserve_is_for_the_largest_unit_that_can_be_rebuilt_given_room(
-    cluster: Node, pangu: Node, level: str | None
-) -> None:
-    assert choose_assumptions(create_design(cluster, {"dataset": {"fill": "30%"}} | pangu)).reserved_level == level
-
-
-@pytest.mark.parametrize(
     ("cluster", "pangu", "outcome"),
     [
         (create_cluster(4), {"dataset": {"fill": "90%"}}, RepairOutcome.NO_ROOM),
@@ -226,7 +205,7 @@ def test_a_design_that_loses_data_with_a_zone_has_no_capacity_with_that_reserve(
     safe, unsafe = (
         create_design(cluster, {"redundancy": code, "dataset": {"bytes": "200GB"}}) for code in ("rs-6-3", "rs-10-4")
     )
-    assumptions = replace(choose_assumptions(safe), reserved_level="zone")
+    assumptions = choose_assumptions(safe, ["zone"])
     survival = assess(safe, assumptions, [Section.SURVIVAL]).survival
     assessment = assess(unsafe, assumptions, [Section.SURVIVAL, Section.ROOM])
     assert isinstance(survival, tuple)
@@ -254,5 +233,5 @@ def test_a_rebalancer_adds_capacity_and_the_limit_says_so() -> None:
     design = create_design(cluster, pangu | {"rebalance": {"kind": "threshold", "threshold": "2%"}})
     room = find_room(design)
     assert room.usable_bytes == pytest.approx(1.4e12 * 0.83 / 3, rel=0.03)
-    assert describe_limit(room, choose_assumptions(design)).endswith("is rebuilt, after the rebalancer has finished")
+    assert describe_limit(room).endswith("is rebuilt, after the rebalancer has finished")
     assert find_room(create_design(cluster, pangu)).usable_bytes < 0.9 * room.usable_bytes

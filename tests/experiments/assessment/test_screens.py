@@ -32,9 +32,9 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureF
     return run_command
 
 
-def read_capacities(screen: str) -> list[float]:
-    """Return the capacities with room to rebuild a disk, in the unit of their row."""
-    label = capitalize(find_row("design.usable_bytes").format_label("disk"))
+def read_capacities(screen: str, level: str) -> list[float]:
+    """Return the capacities with room to rebuild a unit of this level, in the unit of their row."""
+    label = capitalize(find_row("design.usable_bytes").format_label(level))
     match = re.search(rf"{label}((?: [*✗]? ?[\d.,]+ .?B)+)", screen)
     assert match, screen
     return [float(number.replace(",", "")) for number in re.findall(r"[\d.,]+", match[1])]
@@ -47,7 +47,7 @@ def test_a_key_that_decides_the_capacity_gets_no_warning(run: Run) -> None:
         " machine: {disks: 1, disk: {capacity: 20MB}}}, pangu: {dataset: {bytes: 4MB, file_size: 16KiB}}}"
     )
     screen = run("assess", "a.yaml", "--quick", "--vary=pangu.allocation_unit=4KiB,64KiB")
-    small, large = read_capacities(screen)
+    small, large = read_capacities(screen, "rack")
     assert small / large == pytest.approx(4, rel=0.02)
     assert "has no effect" not in screen
     assert "data moved if" not in screen
@@ -116,7 +116,8 @@ def test_the_worst_disk_to_lose_is_tried(run: Run, is_backfilling: bool) -> None
     assert "the loss of one disk, the repair stops because disks" in assessed
     assert re.search(r"the loss of one machine[^.]*, the repair stops because the placement rule", assessed)
     for screen in (imported, assessed):
-        (usable_tb,) = read_capacities(screen)
+        (usable_tb,) = read_capacities(screen, "machine")
+        assert "room for a disk only" in screen
         if is_backfilling:
             assert 1.7 < usable_tb < 1.87
         else:

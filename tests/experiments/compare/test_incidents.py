@@ -52,7 +52,7 @@ def _create_design(folder: Path, **sections: Any) -> Design:
 
 
 def _measure_clients(design: Design, incident: str, *metrics: str) -> Clients:
-    clients = measure_clients(design, choose_assumptions(design), [incident], metrics)
+    clients = measure_clients(design, choose_assumptions(design, [incident.partition("=")[0]]), [incident], metrics)
     assert isinstance(clients, Clients)
     return clients
 
