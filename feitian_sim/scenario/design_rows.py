@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
@@ -20,6 +21,8 @@ LEVELS = ("disk", "machine", "rack", "power_domain", "zone")
 NAMED_ROWS = ("design.named_at_risk_s", "design.named_last_copy_s", "design.named_fill_ratio")
 #: In a label, this stands for the level or the name of what fails, which depends on the table.
 ANY_UNIT = "unit"
+#: "A larger unit" is meant as it is written.
+_FAILING_UNIT = re.compile(rf"(?<!larger )\b{ANY_UNIT}\b")
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,12 +37,12 @@ class DesignRow:
 
     def format_label(self, level: str) -> str:
         """Return the label in a table in which a unit of this level fails, such as ``power_domain``."""
-        return self.label.replace(f" {ANY_UNIT}", f" {level.replace('_', ' ')}")
+        return _FAILING_UNIT.sub(level.replace("_", " "), self.label)
 
     @property
     def display_unit(self) -> str:
         """The unit in which :mod:`feitian_sim.kernel.number_format` writes its values."""
-        if self.name.endswith("_loss_ratio"):
+        if "_loss_" in self.name and self.unit == "ratio":
             return PROBABILITY
         if self.name.startswith("design.throughput_"):
             return "req/s"
@@ -112,11 +115,22 @@ def _list_rows() -> Iterator[DesignRow]:
         "It can meet a requirement, but wins no objective against a design that counts racks.",
     )
     yield DesignRow(
+        name="design.yearly_loss_without_racks_ratio",
+        label="annual probability of data loss if no rack or larger unit is lost",
+        unit="ratio",
+        better="lower",
+        definition="`design.yearly_loss_ratio` without the faults that destroy a whole rack, power domain or zone. It "
+        "shows what the failures of disks and machines do, also where the rate of lost racks hides them in the total. "
+        "Faults that destroy only some machines of a rack still count. It is estimated separately, with the same repair "
+        "times, and is at most the total.",
+    )
+    yield DesignRow(
         name="design.yearly_loss_bytes",
         label="expected size of a data loss, if one occurs",
         unit="B",
         better="lower",
-        definition="The expected user data that is lost in a year, given any loss under the recurring faults.",
+        definition="The expected user data that is lost in a year, given any loss under the recurring faults, "
+        "including lost racks.",
     )
     yield DesignRow(
         name="design.outage_loss_ratio",

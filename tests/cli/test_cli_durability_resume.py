@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.risks import estimate_yearly_risk
+from feitian_sim.experiments.assessment.risks import estimate_yearly_risks
 from feitian_sim.experiments.durability import task
 from feitian_sim.experiments.studies.status import status_of
 from feitian_sim.pangu.durability.table import PieceTable
@@ -77,7 +77,7 @@ def test_weighted_rows_have_the_chance_of_loss_of_single_chunks(cell: Path):
     # In one rack only disks fail, so that the sampling error is far below the tolerance.
     one_rack = "cluster.racks=1", "cluster.machines_per_rack=30"
     single, weighted = (
-        estimate_yearly_risk(Design(load(cell, (*one_rack, *keys)))) for keys in ((), ("pangu.max_pieces=1500",))
+        estimate_yearly_risks(Design(load(cell, (*one_rack, *keys)))).total for keys in ((), ("pangu.max_pieces=1500",))
     )
     assert weighted.chance.value == pytest.approx(single.chance.value, rel=0.1)
 

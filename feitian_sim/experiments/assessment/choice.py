@@ -10,6 +10,7 @@ from feitian_sim.experiments.answer.ranges import describe_values
 from feitian_sim.experiments.assessment.model import CONSEQUENCES, Assessment, Risk
 from feitian_sim.experiments.assessment.rows import (
     SWITCH,
+    WITHOUT_RACKS,
     YEARLY_ROWS,
     define_row,
     format_label,
@@ -113,7 +114,7 @@ def _describe_uncounted_racks(columns: Sequence[Column]) -> Iterator[str]:
     if uncounted := [design for design in estimated if design not in contenders]:
         yield (
             f"With {join_words(uncounted)}, the annual probability of data loss counts no lost rack, so it is not "
-            "compared with that of the other designs."
+            f"compared with that of the other designs. {WITHOUT_RACKS} compares all designs without lost racks."
         )
 
 
@@ -176,6 +177,9 @@ def is_tie(table: DesignTable, row: str, best: Column, other: Column) -> bool:
 def _overlap(row: str, pair: Sequence[Assessment]) -> bool:
     """Return whether a row is an estimate of a risk, whose intervals overlap in two assessments."""
     section, _, quantity = row.removeprefix(PREFIX).partition("_loss_")
+    if row == WITHOUT_RACKS:
+        section = "yearly_without_racks"
+        quantity = "ratio"
     risks = [getattr(assessment, section, None) for assessment in pair]
     estimates = [risk.chance if quantity == "ratio" else risk.size_bytes for risk in risks if isinstance(risk, Risk)]
     return len(estimates) == 2 and max(each.low for each in estimates) <= min(each.high for each in estimates)

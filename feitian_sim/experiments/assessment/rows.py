@@ -36,6 +36,7 @@ COST_ROWS = ("design.usd_per_year", "design.usd_per_tb_year")
 ROOM_ROWS = ("design.capacity_bytes", "design.usable_bytes", *COST_ROWS)
 WORST_ROWS = ("design.worst_at_risk_s", "design.worst_last_copy_s", "design.worst_fill_ratio")
 YEARLY_ROWS = ("design.yearly_loss_ratio", "design.yearly_loss_bytes")
+WITHOUT_RACKS = "design.yearly_loss_without_racks_ratio"
 UTILISATION = "design.worst_utilisation_ratio"
 GROWTH_ROWS = ("design.growth_moved_bytes", "design.growth_balancing_s", "design.growth_imbalance_ratio")
 #: The outcomes after which the times of a repair have a meaning.
@@ -219,6 +220,7 @@ def _list_layout_cells(assessment: Assessment, assumptions: Assumptions) -> _Cel
     else:
         yield from _list_room_cells(assessment.room, is_too_small=assessment.is_too_small)
     yield from _list_risk_cells(assessment.yearly, *YEARLY_ROWS)
+    yield from _list_risk_cells(assessment.yearly_without_racks, WITHOUT_RACKS)
     yield from _list_risk_cells(assessment.outage, "design.outage_loss_ratio", "design.outage_loss_bytes")
     if isinstance(assessment.incidents, Missing):
         yield from _list_empty_cells(assessment.incidents, *WORST_ROWS)

@@ -241,10 +241,7 @@ def _assess(request: _Request, loaded: Loaded, notify: _Notify) -> dict[str, Any
         too_small = assess_too_small(design, shrunk, assumptions, request.sections)
         no_switch = None if request.switch_from is None else Missing(TOO_SMALL)
         return dump_record(_Result(assumptions=assumptions, assessment=too_small, switch=no_switch))
-    sections = [section for section in request.sections if section != Section.YEARLY or request.yearly is None]
-    assessment = assess(design, assumptions, sections, request.incidents, request.metrics)
-    if request.yearly is not None:
-        assessment = replace(assessment, yearly=request.yearly)
+    assessment = assess(design, assumptions, request.sections, request.incidents, request.metrics, yearly=request.yearly)
     switch = None if request.switch_from is None else _measure_switch(load_spec(request.switch_from), design)
     document = dump_record(_Result(assumptions=assumptions, assessment=assessment, switch=switch))
     return document | {"diagnostics": dump_diagnostics(dict.fromkeys(design.diagnostics))}

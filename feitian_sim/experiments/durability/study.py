@@ -24,6 +24,7 @@ from pydantic import Field
 from feitian_sim.experiments.assessment.assumptions import choose_reserved_level
 from feitian_sim.experiments.assessment.model import Risk, Section
 from feitian_sim.experiments.assessment.risks import is_usual_year
+from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs
 from feitian_sim.experiments.durability.task import assessment_task, create_cell, read_yearly_risk
@@ -142,6 +143,8 @@ def _add_design_figures(variant: dict[str, Any], column: Column) -> dict[str, An
                 method = "bound" if risk.left_out else "assessment"
                 figures[f"design.{name}_loss_ratio"] = create_cell(risk.chance, method)
                 figures[f"design.{name}_loss_bytes"] = create_cell(risk.size_bytes, method)
+        if isinstance(risk := assessment.yearly_without_racks, Risk):
+            figures[WITHOUT_RACKS] = create_cell(risk.chance, "bound" if risk.left_out else "assessment")
         yearly = assessment.yearly
         # A loss that is nearly certain says little of the time between losses.
         if isinstance(yearly, Risk) and not yearly.left_out and yearly.chance.high < 1:

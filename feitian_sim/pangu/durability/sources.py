@@ -86,6 +86,18 @@ class Source:
         """Whether each disk, machine or rack fails independently of the others."""
         return len(self.sizes) == len(self.domain) and self.taken is not None
 
+    def destroys_racks(self, rack_of_disk: Ints) -> bool:
+        """Return whether each event destroys a whole rack or more. A rack's only machine fails as a machine."""
+        if self.effect != "loss" or self.unit == "rack":
+            return self.effect == "loss"
+        takes_whole_domains = self.chance == 1 if self.taken is None else bool((self.taken == self.sizes).all())
+        if self.is_single or not takes_whole_domains:
+            return False
+        domain_of_disk = np.where(self.member >= 0, self.domain[self.member], -1)
+        racks, domains = np.unique([rack_of_disk, domain_of_disk], axis=1)
+        is_undivided = np.bincount(racks)[racks] == 1
+        return bool((domains[is_undivided] >= 0).any())
+
     def next_chance(self, domains: Ints, checked: Ints, hits: Ints) -> Floats:
         """Return the probability that an event fails the next device, given ``hits`` failures among ``checked``."""
         if self.taken is None:

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.assessment.rows import PREFIX, find_row
+from feitian_sim.experiments.assessment.rows import PREFIX, WITHOUT_RACKS, find_row
 from feitian_sim.experiments.assessment.table import read_table
 from feitian_sim.experiments.durability.study import COST, Durability
 from feitian_sim.experiments.losses.figures import describe_methods, format_method
@@ -31,7 +31,7 @@ _FILL = "durability.fill_ratio"
 #: The screen leaves these to the full table.
 _DETAILS = ("design.", "durability.mttdl_s", "durability.cross_rack_bytes", _FILL)
 #: Of a lower bound of losses: the end of each interval that is certain, and its sign.
-_BOUNDS = {_NINES: (1, "<"), "design.yearly_loss_ratio": (0, ">"), _LOST: (0, ">")}
+_BOUNDS = {_NINES: (1, "<"), "design.yearly_loss_ratio": (0, ">"), WITHOUT_RACKS: (0, ">"), _LOST: (0, ">")}
 
 
 def build_report(folder: Path) -> Report:

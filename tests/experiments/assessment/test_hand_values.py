@@ -42,6 +42,7 @@ DISK_RATE = 0.02
 YEAR_S = 365.25 * 86400
 #: The time in which the failure of either other server loses data, if a machine is declared dead after 10 h.
 DEGRADED_S_PER_YEAR = 3 * (MACHINE_RATE * (36_000 + 12 * COPY_S) + DISK_RATE * 12 * COPY_S)
+DEGRADED_WITHOUT_RACKS_S_PER_YEAR = 3 * (0.01 * (36_000 + 12 * COPY_S) + DISK_RATE * 12 * COPY_S)
 #: Repairs keep both remaining disks busy, and leave a request 4/5 of their bandwidth.
 SATURATING = (
     "pangu.repair.rate=1GB/s",
@@ -99,6 +100,13 @@ CASES = {
             "yearly_loss_bytes": 1.8e9 / 3,
         },
         tolerance_ratio=0.04,
+    ),
+    # The tolerance is three standard errors of the sampling.
+    "a year without lost racks": Case(
+        (Section.YEARLY,),
+        ("pangu.heartbeat.timeout=10h",),
+        {"yearly_loss_without_racks_ratio": DEGRADED_WITHOUT_RACKS_S_PER_YEAR * 2 * (0.01 + DISK_RATE) / YEAR_S},
+        tolerance_ratio=0.06,
     ),
     # Two or three machines are lost. Each chunk is lost with the probability 0.01 squared.
     "a power outage": Case(

@@ -11,9 +11,10 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.risks import estimate_yearly_risk, select_yearly_faults
+from feitian_sim.experiments.assessment.risks import estimate_yearly_risks, select_yearly_faults
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.experiments.importers.layout import Host, list_machines
+from feitian_sim.experiments.losses.estimator import LossEstimator
 from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.scenario import load, load_text
 
@@ -24,6 +25,7 @@ cluster: {racks: 8, machines_per_rack: 3, machine: {disks: 2, disk: {capacity: 2
 pangu: {model: batched, dataset: {fill: 50%}}
 """
 YEARLY = "design.yearly_loss_ratio"
+WITHOUT_RACKS = "design.yearly_loss_without_racks_ratio"
 DISKS = "{kind: disk-fail, rate: 2%/year, target: {role: pangu.chunkserver, mode: all}}"
 POWER = "kind: rack-power-loss, rate: 1%/year, target: {rack: '*', mode: all}"
 RACKS = f"{{{POWER}, duration: 1h, machine_loss_probability: 100%, replace_after: 1d}}"
@@ -98,10 +100,10 @@ def test_hdfs_matches_the_closed_form_with_lost_racks(faults: str, rack_rate: fl
     machine_years = simulate_loss("machine-loss", "machine: r0/m0")[1].max()
     overlaps = 42 * 0.02 * (last_copy_years + disk_years) + 21 * 0.01 * (last_copy_years + machine_years)
     closed_form = 8 * rack_rate * (overlaps + 7 * rack_rate * last_copy_years)
-    chance = estimate_yearly_risk(design).chance.value
+    chance = estimate_yearly_risks(design).total.chance.value
     assert 0.5 < chance / closed_form < 2
     if faults == "[]":
-        assert chance > 100 * estimate_yearly_risk(create_design()).chance.value
+        assert chance > 100 * estimate_yearly_risks(create_design()).total.chance.value
 
 
 @pytest.mark.slow
@@ -116,7 +118,7 @@ def test_hdfs_matches_the_closed_form_with_lost_racks(faults: str, rack_rate: fl
     ids=["crowded", "no-room", "no-place", "code"],
 )
 def test_as_many_racks_as_pieces_give_a_value_and_no_bound(settings: list[str]):
-    risk = estimate_yearly_risk(create_design(*settings, "cluster.machine.disk.capacity=20GB"))
+    risk = estimate_yearly_risks(create_design(*settings, "cluster.machine.disk.capacity=20GB")).total
     assert (risk.left_out, risk.rack_caveat) == ("", "")
     assert 0 < risk.chance.value < 1e-6
 
@@ -124,7 +126,7 @@ def test_as_many_racks_as_pieces_give_a_value_and_no_bound(settings: list[str]):
 @pytest.mark.slow
 def test_a_code_that_one_rack_destroys_loses_data_at_the_rate_of_racks():
     design = create_design("cluster.racks=2", "cluster.machines_per_rack=4", "pangu.redundancy=rs-4-2")
-    assert estimate_yearly_risk(design).chance.value == pytest.approx(2 * 0.001, rel=0.2)
+    assert estimate_yearly_risks(design).total.chance.value == pytest.approx(2 * 0.001, rel=0.2)
 
 
 @pytest.mark.slow
@@ -157,3 +159,51 @@ def test_durability_has_one_set_of_faults_without_stated_rates(tmp_path: Path, p
     assert figures["durability.lost_bytes"] == pytest.approx(
         figures[YEARLY] * figures["design.yearly_loss_bytes"], rel=0.35
     )
+    assert 0 < figures[WITHOUT_RACKS] <= figures[YEARLY]
+    assert (figures[WITHOUT_RACKS] == figures[YEARLY]) == (preset == "ceph")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "is_rack_loss"),
+    [
+        (RACKS, True),
+        (ZONES, True),
+        ("{kind: machine-loss, rate: 1%/year, correlated: true, target: {rack: r0, mode: all}}", True),
+        ("{kind: machine-loss, rate: 1%/year, correlated: true, target: {machine: [r0/m0, r1/m0], mode: all}}", False),
+        ("{kind: machine-loss, rate: 1%/year, target: {rack: r0, mode: all}}", False),
+        (f"{{{POWER}, duration: 1h, machine_loss_probability: 50%}}", False),
+    ],
+    ids=["racks", "zones", "all-machines-at-once", "some-machines-at-once", "each-machine", "power-outage"],
+)
+def test_a_fault_loses_racks_if_it_destroys_all_their_machines_at_once(fault: str, is_rack_loss: bool):
+    loaded = create_design(IN_ZONES, "pangu.dataset.fill=1%", f"faults=[{DISKS}, {fault}]").loaded
+    assert len(LossEstimator(loaded).rack_losses) == is_rack_loss
+
+
+@pytest.mark.slow
+def test_the_risk_without_racks_needs_no_further_probe(monkeypatch: pytest.MonkeyPatch):
+    estimator = LossEstimator(create_design("pangu.dataset.fill=1%", f"faults=[{DISKS}, {RACKS}]").loaded)
+    _ = estimator.waits
+    monkeypatch.setattr(estimator.runs, "simulate", lambda *_, **_options: pytest.fail("simulated"))
+    assert estimator.exclude_rack_losses().verdict(["biasing"]).findings["biasing"].losses.incidents.value
+
+
+@pytest.mark.slow
+def test_the_row_without_racks_separates_what_the_rate_of_racks_ties(tmp_path: Path, capsys):
+    """Case assumed-rack-rate-ties-two-replicas-with-8-3, with less data and a stated repair time of 10 h.
+
+    Either rack destroys data. Without that, each of the 8 machines shares data with all others. A machine loses it at
+    1 % + 2 % a year, and two or three such failures must overlap.
+    """
+    cluster = "cluster={racks: 2, machines_per_rack: 4, machine: {disks: 1, disk: {capacity: 20GB}}}"
+    settings = cluster, "pangu.placement=random", "durability.repair.time=10h", f"expect=[{WITHOUT_RACKS} < 1%]"
+    options = [word for setting in (*settings, "pangu.dataset.fill=30%") for word in ("--set", setting)]
+    table = run_command(tmp_path, "assess", "--vary", "pangu.replicas=2,3", "--objective", WITHOUT_RACKS, *options)
+    two, three = ({name: cell["value"] for name, cell in column["cells"].items()} for column in table["columns"])
+    exposure = 0.03 * 36_000 / YEAR_S
+    assert [two[YEARLY], three[YEARLY]] == pytest.approx([0.002, 0.002], rel=0.25)
+    assert two[WITHOUT_RACKS] == pytest.approx(8 * 0.03 * 7 * exposure, rel=0.25)
+    assert three[WITHOUT_RACKS] == pytest.approx(8 * 0.03 * 21 * exposure**2, rel=0.25)
+    assert table["chosen"] == [table["columns"][1]["label"]]
+    assert "if no rack or larger unit is lost" in " ".join(capsys.readouterr().out.split())

@@ -19,7 +19,7 @@ from feitian_sim.experiments.assessment.model import Assumptions, Missing
 from feitian_sim.experiments.assessment.risks import (
     OUTAGE_LOSS_RATIO,
     estimate_outage_risk,
-    estimate_yearly_risk,
+    estimate_yearly_risks,
     select_yearly_faults,
 )
 from feitian_sim.experiments.losses.estimator import LossEstimator
@@ -143,7 +143,7 @@ def test_three_replicas_on_equal_machines_match_closed_forms(placement: str):
     # The third failure must also precede the end of the first repair.
     shorter_s = min(first_s, second_s)
     window = (first_s * shorter_s - shorter_s**2 / 2) / YEAR_S**2
-    assert 0.5 < estimate_yearly_risk(design).chance.value / (6 * len(sets) * 0.1**3 * window) < 2
+    assert 0.5 < estimate_yearly_risks(design).total.chance.value / (6 * len(sets) * 0.1**3 * window) < 2
     # pangu uses all triples on three racks: 84 x 64 of the 7,140. Copysets hardly ever fail together.
     three_or_more = 1 - sum(math.comb(36, count) * 0.01**count * 0.99 ** (36 - count) for count in range(3))
     outage = estimate_outage_risk(design, ASSUMPTIONS)
@@ -158,13 +158,13 @@ def test_copyset_risk_does_not_depend_on_one_simulated_year():
     faults = f"faults=[{DISKS}, {{rate: 1/year, correlated: true, {OUTAGE}}}]"
     for seed in (4, 5):
         design = create_design("pangu.placement=copyset", faults, f"seed={seed}")
-        assert estimate_yearly_risk(design).chance.value == pytest.approx(24e-6, rel=0.25)
+        assert estimate_yearly_risks(design).total.chance.value == pytest.approx(24e-6, rel=0.25)
 
 
 @pytest.mark.slow
 def test_a_design_that_one_disk_destroys_loses_data_at_the_rate_of_failures():
     design = create_design("pangu.redundancy=replicas-1", "cluster.racks=1", "pangu.dataset.bytes=800GB")
-    yearly = estimate_yearly_risk(design)
+    yearly = estimate_yearly_risks(design).total
     assert yearly.chance.value == pytest.approx(-math.expm1(-8 * 0.02 - 4 * 0.01), rel=0.2)
     assert yearly.size_bytes.value == pytest.approx((0.16 * 100e9 + 0.04 * 200e9) / 0.2, rel=0.2)
     assert estimate_outage_risk(design, ASSUMPTIONS).chance.value == pytest.approx(1 - 0.99**4, rel=0.03)
@@ -173,7 +173,7 @@ def test_a_design_that_one_disk_destroys_loses_data_at_the_rate_of_failures():
 @pytest.mark.slow
 def test_failures_faster_than_repairs_have_no_yearly_row():
     design = create_design("pangu.dataset.bytes=100GB", f"faults=[{{kind: machine-loss, every: 10m, {ALL}}}]")
-    assert isinstance(estimate_yearly_risk(design), Missing)
+    assert isinstance(estimate_yearly_risks(design).total, Missing)
 
 
 def run_command(folder: Path, capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[str, Path]:
