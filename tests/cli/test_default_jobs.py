@@ -22,7 +22,7 @@ from feitian_sim.scenario import load
 pytestmark = pytest.mark.slow
 
 
-#: Three racks can rebuild a rack with two replicas, but only a machine with three.
+#: Three racks can rebuild a rack with two replicas, but only a machine with three, whose capacity is then marked.
 DESIGNS = """\
 name: designs
 duration: 30m

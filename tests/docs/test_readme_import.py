@@ -37,8 +37,9 @@ def test_larger_disks_repair_as_fast_until_they_are_filled(
 ):
     monkeypatch.chdir(tmp_path)
     # Sampling the chances would take most of the time. ``tests/experiments/assessment`` checks them.
-    for risk in ("yearly", "outage"):
-        monkeypatch.setattr(risks, f"estimate_{risk}_risk", lambda *_: NOT_REQUESTED)
+    skipped = risks.YearlyRisks(total=NOT_REQUESTED, without_racks=NOT_REQUESTED)
+    monkeypatch.setattr(risks, "estimate_yearly_risks", lambda *_: skipped)
+    monkeypatch.setattr(risks, "estimate_outage_risk", lambda *_: NOT_REQUESTED)
     Path("report.json").write_text(json.dumps(create_tree()))
     (block,) = (block for block in blocks(REPOSITORY / "README.md") if "ceph report > report.json" in block.text)
     importing, comparing = (command.arguments for command in commands(block))

@@ -43,8 +43,8 @@ def assess_alone(design: Design, section: Section, *incidents: str) -> Assessmen
     return assess(design, choose_assumptions(design, incidents), [section], incidents)
 
 
-def find_room(design: Design) -> Room:
-    room = assess_alone(design, Section.ROOM).room
+def find_room(design: Design, *incidents: str) -> Room:
+    room = assess_alone(design, Section.ROOM, *incidents).room
     assert isinstance(room, Room), room
     assert room.failure is None, room.failure
     return room
@@ -57,7 +57,7 @@ def list_losses(design: Design, *incidents: str) -> dict[str, tuple[UnitLoss, ..
 
 
 def test_a_machine_with_one_disk_is_another_incident_than_its_disk() -> None:
-    losses = list_losses(create_design(create_cluster(5, disks=1), {"dataset": {"bytes": "2GB"}}))
+    losses = list_losses(create_design(create_cluster(1, machines=5, disks=1), {"dataset": {"bytes": "2GB"}}))
     assert list(losses) == ["disk", "machine"]
     assert losses["machine"][0].at_risk_s > losses["disk"][0].at_risk_s
 
@@ -89,11 +89,11 @@ def test_the_cost_is_that_of_the_capacity_at_the_limit(data: str) -> None:
     assert room.usd_per_tb_year * room.capacity_bytes / 1e12 == pytest.approx(room.usd_per_year)
 
 
-@pytest.mark.parametrize("placement", ["random", "hdfs"])
-def test_the_noise_of_weighted_rows_does_not_decide_the_fullest_disk(placement: str) -> None:
+@pytest.mark.parametrize(("placement", "level"), [("random", "machine"), ("hdfs", "rack")])
+def test_the_noise_of_weighted_rows_does_not_decide_the_fullest_disk(placement: str, level: str) -> None:
     """With 256 rows on a disk, chance alone would fill some server a tenth more than the mean."""
     pangu = {"placement": placement, "dataset": {"fill": "60%"}, "max_pieces": 256 * 60}
-    room = find_room(create_design(create_cluster(10, machines=3, capacity_gb=16_000), pangu))
+    room = find_room(create_design(create_cluster(10, machines=3, capacity_gb=16_000), pangu), level)
     assert room.usable_bytes == pytest.approx(54 * 16e12 * 0.85 / 3, rel=0.02)
 
 

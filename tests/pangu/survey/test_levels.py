@@ -186,7 +186,7 @@ def test_the_reserve_is_named_after_the_level_that_needs_it(tmp_path: Path, caps
     file.write_text(
         "{name: lone, duration: 1m, cluster: {machine_list: {file: hosts.csv}}, pangu: {dataset: {bytes: 9GB}}}"
     )
-    assert invoke(["assess", "--quick", str(file), "-o", str(file.parent)]) == 0
+    assert invoke(["assess", "--quick", "--incidents=disk", str(file), "-o", str(file.parent)]) == 0
     out = capsys.readouterr().out
     assert re.search(r"room to rebuild a disk +2.55 TB", out)
     assert "C/h4/d" in out
