@@ -21,8 +21,10 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
+from feitian_sim.experiments.assessment.assumptions import choose_reserved_level
 from feitian_sim.experiments.assessment.model import Risk, Section
 from feitian_sim.experiments.assessment.risks import is_usual_year
+from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs
 from feitian_sim.experiments.durability.task import assessment_task, create_cell, read_yearly_risk
@@ -90,7 +92,8 @@ class Durability(StudyKind):
         # The cost orders the variants that reach the target.
         needs_cost = self.target is not None and count > 1
         sections = (*_SECTIONS, Section.ROOM) if needs_cost else _SECTIONS
-        table = yield from assess_designs(study, context, sections, yearly_risks=yearly_risks)
+        level = choose_reserved_level(study.unvaried)
+        table = yield from assess_designs(study, context, sections, reserved_level=level, yearly_risks=yearly_risks)
         document = _document(study.base, study.axes, done, failed, table, self.target)
         write_json(context.folder / self.document_file, document)
         _write_csv(context.folder / "summary.csv", document)
@@ -140,6 +143,8 @@ def _add_design_figures(variant: dict[str, Any], column: Column) -> dict[str, An
                 method = "bound" if risk.left_out else "assessment"
                 figures[f"design.{name}_loss_ratio"] = create_cell(risk.chance, method)
                 figures[f"design.{name}_loss_bytes"] = create_cell(risk.size_bytes, method)
+        if isinstance(risk := assessment.yearly_without_racks, Risk):
+            figures[WITHOUT_RACKS] = create_cell(risk.chance, "bound" if risk.left_out else "assessment")
         yearly = assessment.yearly
         # A loss that is nearly certain says little of the time between losses.
         if isinstance(yearly, Risk) and not yearly.left_out and yearly.chance.high < 1:
@@ -161,9 +166,6 @@ def _document(
     done = [_add_design_figures(variant, columns[variant["label"]]) for variant in done]
     for variant in done:
         variant["reaches_target"] = None if target is None else _reaches(variant, target)
-        yearly = columns[variant["label"]].cells.get("design.yearly_loss_ratio")
-        if variant["reaches_target"] == "yes" and yearly is not None and not yearly.is_comparable:
-            variant["reaches_target"] = "uncertain"
     reaching = sorted(
         (variant for variant in done if variant["reaches_target"] == "yes"),
         key=lambda variant: variant["figures"].get(COST, {}).get("value") or math.inf,

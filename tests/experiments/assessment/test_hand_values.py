@@ -42,6 +42,7 @@ DISK_RATE = 0.02
 YEAR_S = 365.25 * 86400
 #: The time in which the failure of either other server loses data, if a machine is declared dead after 10 h.
 DEGRADED_S_PER_YEAR = 3 * (MACHINE_RATE * (36_000 + 12 * COPY_S) + DISK_RATE * 12 * COPY_S)
+DEGRADED_WITHOUT_RACKS_S_PER_YEAR = 3 * (0.01 * (36_000 + 12 * COPY_S) + DISK_RATE * 12 * COPY_S)
 #: Repairs keep both remaining disks busy, and leave a request 4/5 of their bandwidth.
 SATURATING = (
     "pangu.repair.rate=1GB/s",
@@ -100,6 +101,13 @@ CASES = {
         },
         tolerance_ratio=0.04,
     ),
+    # The tolerance is three standard errors of the sampling.
+    "a year without lost racks": Case(
+        (Section.YEARLY,),
+        ("pangu.heartbeat.timeout=10h",),
+        {"yearly_loss_without_racks_ratio": DEGRADED_WITHOUT_RACKS_S_PER_YEAR * 2 * (0.01 + DISK_RATE) / YEAR_S},
+        tolerance_ratio=0.06,
+    ),
     # Two or three machines are lost. Each chunk is lost with the probability 0.01 squared.
     "a power outage": Case(
         (Section.OUTAGE,),
@@ -125,6 +133,7 @@ CASES = {
             "worst_last_copy_s": DETECTION_S + 32 * COPY_S,
             "worst_fill_ratio": 3 * 0.1 / 4,
         },
+        incidents=("all", "zone"),
     ),
     # With three replicas on four machines, the other three end with all 20 chunks. No chunk is left with one replica.
     "a named unit": Case(
@@ -153,6 +162,7 @@ CASES = {
             "throughput_repair_per_s": 1 / (0.35 + 0.2 * 5 / 4),
         },
         tolerance_ratio=0.02,
+        incidents=("disk",),
     ),
     # The largest writes make the p99, and the median is a third lower.
     "writes": Case(
@@ -189,7 +199,7 @@ def compute_values(
     design: Design, sections: tuple[Section, ...], incidents: tuple[str, ...], current: Design | None = None
 ) -> dict[str, float | None]:
     """Return the design's column, by the names of the rows without the prefix."""
-    assumptions = choose_assumptions(design)
+    assumptions = choose_assumptions(design, incidents)
     assessment = assess(design, assumptions, sections, incidents)
     switch = None if current is None else measure_switch(current, design)
     return {name.removeprefix(PREFIX): cell.value for name, cell in list_cells([assessment], assumptions, switch).items()}
