@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from importlib.util import find_spec
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 import pytest
@@ -32,6 +31,7 @@ from feitian_sim.experiments.studies.request import read_plan
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_degraded, dump_diagnostics
 from feitian_sim.report.build import attach_diagnostics, build_report
+from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.formats.notebook import format_cell
 from feitian_sim.report.formats.terminal import format_screen, format_summary
@@ -332,7 +332,7 @@ def test_a_diagnostic_of_the_last_task_reaches_every_renderer(
     (message,) = (each["message"] for each in document["diagnostics"] if each["code"] == planted.code)
     assert message.endswith(": PLANTED"), "it must say which of the tasks has it"
     report = build_report(Path(document["directory"]))
-    no_figures: Any = SimpleNamespace(drawings=[], omitted={})
+    no_figures = Gallery((), {})
     for text in (format_screen(report), format_page(report, no_figures), format_cell(report, "")):
         assert "PLANTED" in text
 
