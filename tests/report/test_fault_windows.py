@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import numpy as np
+
 from feitian_sim.experiments.answer.triggers import fault_windows
 from feitian_sim.report.data.run_data import RunData
 from tests.support.report.incidents import started, tables
@@ -29,3 +31,10 @@ def test_a_repeated_fault_takes_the_next_end_of_its_own() -> None:
     ended = started("link-loss", 12.0, 33.0)
     windows = fault_windows(tables(faults_started=started("link-loss", 10.0, 30.0), faults_ended=ended), 100.0)
     assert [(window.start_s, window.end_s) for window in windows] == [(10.0, 12.0), (30.0, 33.0)]
+
+
+def test_the_leader_of_the_rds_agents_is_named_as_the_primary() -> None:
+    crash = started("machine-crash", 10.0)
+    role = crash | {"role": np.array(["rds.agent"]), "position": np.array(["leader"])}
+    (window,) = fault_windows(tables(faults_started=crash, faults_role_targeted=role), 100.0)
+    assert window.role == "RDS primary"

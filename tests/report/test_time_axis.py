@@ -62,6 +62,11 @@ def _draw(triggers, periods=(), active_until_s=100.0):
     return builder.finish("a", "", "")
 
 
+def _list_marks(axes, dash):
+    """Return the visible lines above a panel that have this dash pattern."""
+    return [line for line in axes.lines if line.get_visible() and not line.get_clip_on() and line.get_linestyle() == dash]
+
+
 @pytest.mark.slow
 def test_latency_has_a_gap_while_every_request_fails(outage):
     for line in outage.plot("latency").time_plot.panels[-1].lines:
@@ -166,14 +171,37 @@ def test_more_than_ten_faults_are_ticks(count, kind, names):
 
 @pytest.mark.parametrize("windows_s", [[(10, 50), (20, 50), (30, 40)], [(5, 6), (7, 8), (80, 81), (97, 99), (99, None)]])
 def test_names_of_faults_cross_neither_each_other_nor_the_plot(windows_s):
-    drawing = _draw([_create_fault(start_s, end_s) for start_s, end_s in windows_s])
+    drawing = _draw([_create_fault(start_s, end_s, f"r3/m{start_s} crash") for start_s, end_s in windows_s])
     (axes,) = drawing.axes
     boxes = [text.get_window_extent() for text in axes.texts]
-    bars = [line.get_window_extent() for line in axes.lines if not line.get_clip_on() and line.get_marker() == "None"]
+    bars = [line.get_window_extent() for line in _list_marks(axes, "-") if line.get_marker() == "None"]
     assert len(boxes) == len(windows_s)
     assert not any(first.overlaps(second) for first, second in combinations([*boxes, axes.bbox], 2))
     assert not any(box.overlaps(bar) for box in boxes for bar in bars)
     assert all(drawing.bbox.contains(box.x1, box.y1) for box in boxes)
+
+
+def test_crowded_faults_of_one_name_share_a_row():
+    """The six kills of the example nuwa/leader-failover, whose names took five rows."""
+    follower = "Nuwa follower crashes"
+    leader = "Nuwa leader crashes"
+    names = [follower, follower, leader, follower, follower, leader]
+    drawing = _draw([_create_fault(14.0 * number, 14.0 * number + 8, name) for number, name in enumerate(names, 1)])
+    (axes,) = drawing.axes
+    heights = {text.get_text(): text.get_window_extent().y0 for text in axes.texts if text.get_visible()}
+    assert sum(text.get_visible() for text in axes.texts) == 2
+    bar_heights = [bar.get_window_extent().y0 for bar in _list_marks(axes, "-")]
+    # The name of a bar is the lowest one above it.
+    assert [min((y, name) for name, y in heights.items() if y > bar_y)[1] for bar_y in bar_heights] == names
+    links = np.array([link.get_xdata() for link in _list_marks(axes, ":")])
+    assert links == pytest.approx(np.array([[0.14, 0.70], [0.42, 0.84]]))
+
+
+@pytest.mark.parametrize("windows_s", [[(5, 10), (60, 70)], [(10, 50), (20, 60)]], ids=["with room", "overlapping"])
+def test_other_faults_of_one_name_are_each_named(windows_s):
+    (axes,) = _draw([_create_fault(start_s, end_s) for start_s, end_s in windows_s]).axes
+    assert [text.get_visible() for text in axes.texts] == [True, True]
+    assert not _list_marks(axes, ":")
 
 
 def test_a_long_name_of_a_fault_is_wrapped_and_not_cut():

@@ -64,6 +64,8 @@ _ROLE_VERBS = {
 }
 #: The last parts of the names of roles that add nothing to ``Nuwa leader`` or ``RDS follower``.
 _ELECTED_ROLES = ("server", "master", "agent")
+#: By role and position: targets that are another name for a role.
+_ROLE_ALIASES = {("rds.agent", "leader"): "rds.primary"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +123,8 @@ def name_role_fault(kind: str, role: str, target_count: int = 1) -> str:
 
 def _name_role(role: str, position: str) -> str:
     """Return a role such as ``rds.primary`` in words. ``position`` is ``leader``, ``follower`` or empty."""
+    if alias := _ROLE_ALIASES.get((role, position)):
+        return _name_role(alias, "")
     system, _, part = role.partition(".")
     if position and part in _ELECTED_ROLES:
         part = ""

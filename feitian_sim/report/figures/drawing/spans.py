@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import partial
+from itertools import pairwise
 from typing import Any
 
 import numpy as np
@@ -225,10 +226,27 @@ class _Name:
     span: Span
     text: Text
     mark: Line2D
+    #: The dotted line to the marks of later spans that share this name.
+    link: Line2D
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Extent:
+    """Where a span and its name are, as shares of the present time axis."""
+
+    name: _Name
+    start: float
+    end: float
+    text_start: float
+    #: The end of the span, or of its name and the gap after that name, whichever is later.
+    taken_until: float
 
 
 class _NameRows:
-    """The names of the spans that the time axis shows, each in the lowest row that has room."""
+    """The names of the spans that the time axis shows, each in the lowest row that has room.
+
+    Equal names that do not fit side by side are written once, and a dotted line joins their marks.
+    """
 
     def __init__(self, top: Panel, names: Sequence[_Name], base_points: float) -> None:
         self._top = top
@@ -239,31 +257,45 @@ class _NameRows:
 
     def arrange(self, width_points: float) -> int:
         """Place the names for an axis of this width, and return the number of rows."""
-        top = self._top
+        for name in self._names:
+            for artist in (name.text, name.mark, name.link):
+                artist.set_visible(False)
         taken_until: dict[int, float] = {}
+        for group in _group_crowded(self._measure_shown(width_points)):
+            first = group[0]
+            line_count = first.name.text.get_text().count("\n") + 1
+            row = 0
+            while any(taken_until.get(row + line, -np.inf) > first.text_start for line in range(line_count)):
+                row += 1
+            until = max(first.taken_until, *(extent.end for extent in group))
+            taken_until |= dict.fromkeys(range(row, row + line_count), until)
+            self._show(group, self._base_points + 1.5 + _NAME_ROW_POINTS * row)
+        return max(taken_until, default=-1) + 1
+
+    def _measure_shown(self, width_points: float) -> list[_Extent]:
+        extents = []
         for name in self._names:
             span = name.span
-            start = _find_share(top, span.start_s)
-            end = start if span.kind is SpanKind.LINE else _find_share(top, span.end_s)
-            is_shown = start <= 1 and end >= 0
-            name.text.set_visible(is_shown)
-            name.mark.set_visible(is_shown)
-            if not is_shown:
-                continue
-            start = max(start, 0.0)
-            end = min(end, 1.0)
-            text_share = measure_lines(name.text) / width_points
-            left = min(start, 1 - text_share)
-            line_count = name.text.get_text().count("\n") + 1
-            row = 0
-            while any(taken_until.get(row + line, -np.inf) > left for line in range(line_count)):
-                row += 1
-            until = max(end, left + text_share + _GAP_POINTS / width_points)
-            taken_until |= dict.fromkeys(range(row, row + line_count), until)
-            points = self._base_points + 1.5 + _NAME_ROW_POINTS * row
-            name.mark.set(xdata=[start] if span.kind is SpanKind.LINE else [start, end], transform=_lift(top, points))
-            name.text.set(x=left, transform=_lift(top, points + 3.3))
-        return max(taken_until, default=-1) + 1
+            start = _find_share(self._top, span.start_s)
+            end = start if span.kind is SpanKind.LINE else _find_share(self._top, span.end_s)
+            if start <= 1 and end >= 0:
+                start = max(start, 0.0)
+                end = min(end, 1.0)
+                text_share = measure_lines(name.text) / width_points
+                text_start = min(start, 1 - text_share)
+                until = max(end, text_start + text_share + _GAP_POINTS / width_points)
+                extents.append(_Extent(name=name, start=start, end=end, text_start=text_start, taken_until=until))
+        return extents
+
+    def _show(self, group: Sequence[_Extent], lift_points: float) -> None:
+        """Show the marks of a group that far above the panel, and the first name above them."""
+        transform = _lift(self._top, lift_points)
+        for extent in group:
+            places = [extent.start] if extent.name.span.kind is SpanKind.LINE else [extent.start, extent.end]
+            extent.name.mark.set(xdata=places, transform=transform, visible=True)
+        first = group[0]
+        first.name.link.set(xdata=[first.start, group[-1].start], transform=transform, visible=len(group) > 1)
+        first.name.text.set(x=first.text_start, transform=_lift(self._top, lift_points + 3.3), visible=True)
 
     def fit(self) -> None:
         """Place the names for the present view. If they need more rows, the legend makes way."""
@@ -271,6 +303,22 @@ class _NameRows:
         if added_rows > 0 and (legend := self._top.axes.get_legend()) is not None:
             legend.borderaxespad += added_rows * _NAME_ROW_POINTS / LABEL_POINTS
             self.row_count += added_rows
+
+
+def _group_crowded(extents: Sequence[_Extent]) -> list[list[_Extent]]:
+    """Return the spans that share one written name, in order of time.
+
+    Spans that overlap in time keep their own names, because their bars would merge.
+    """
+    by_label: dict[str, list[_Extent]] = {}
+    for extent in extents:
+        by_label.setdefault(extent.name.span.label, []).append(extent)
+    groups = []
+    for equals in by_label.values():
+        is_crowded = any(earlier.taken_until > later.text_start for earlier, later in pairwise(equals))
+        are_apart = all(earlier.end < later.start for earlier, later in pairwise(equals))
+        groups += [equals] if is_crowded and are_apart else [[extent] for extent in equals]
+    return sorted(groups, key=lambda group: group[0].start)
 
 
 def _draw_names(builder: FigureBuilder, spans: Sequence[Span]) -> None:
@@ -283,11 +331,14 @@ def _draw_names(builder: FigureBuilder, spans: Sequence[Span]) -> None:
         if span.kind is SpanKind.LINE:
             style = {"marker": "v", "markersize": 3, "markeredgewidth": 0}
         (mark,) = top.axes.plot([0], [1], color=FAULT_EDGE, transform=_lift(top, 0), clip_on=False, **style)
+        (link,) = top.axes.plot(
+            [0], [1], color=FAULT_EDGE, linestyle=":", linewidth=0.6, transform=_lift(top, 0), clip_on=False
+        )
         text = top.axes.text(
             0, 1, wrap_text(span.label, width_points, LABEL_POINTS), fontsize=LABEL_POINTS, color=FAULT_EDGE
         )
         top.fitter.steps.append(TextWrapper(text, top.axes).fit)
-        names.append(_Name(span=span, text=text, mark=mark))
+        names.append(_Name(span=span, text=text, mark=mark, link=link))
     rows = _NameRows(top, names, builder.marks_points)
     rows.row_count = rows.arrange(width_points)
     builder.marks_points += _NAME_ROW_POINTS * rows.row_count
