@@ -66,7 +66,7 @@ class Leadership:
             f"the same or a new {self.noun} serves, or until the end of the run. The time until the first election is "
             "left out.",
             self._measure,
-            label=f"{self.title} without a {self.noun}",
+            label=f"time that {self.title} had no {self.noun}",
             category="failure",
             better="lower",
             headline=("max",),

@@ -17,6 +17,7 @@ faults:
 show: [shennong.detect_s.mean, shennong.false_alarms_per_machine_day]
 sweep:
   shennong.rules[0].above: [10s, 20s, 40s, 60s]
+variant_names: {10s: timeout 10 s, 20s: timeout 20 s, 40s: timeout 40 s, 60s: timeout 60 s}
 expect:
   - shennong.recall_ratio == 1
   - shennong.detect_s.mean > 7s   # The timeout, plus or minus 2.5 s.

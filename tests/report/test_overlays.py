@@ -88,6 +88,29 @@ def test_labels_have_names_and_units(swept):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("names", "title"), [({"40/s": "Day"}, "arrival rate"), ({"600/m": "Night", "40/s": "Day"}, "")])
+def test_a_legend_names_the_key_unless_the_user_has_named_all_values(swept, names: dict[str, str], title: str):
+    (axes,) = swept.plot("throughput", names=names).axes
+    assert axes.get_legend().get_title().get_text() == title
+
+
+@pytest.mark.slow
+def test_the_axes_cut_no_marker_of_a_curve(tmp_path: Path):
+    """The only server is down for most of the run, so the throughput is zero there."""
+    crash = {"kind": "machine-crash", "at": "1s", "duration": "8s", "target": {"machine": "r0/m0"}}
+    cluster = {"racks": 1, "machines_per_rack": 1, "machine": {"cores": 1}}
+    scenario = QUEUE | {"duration": "10s", "warmup": "0s", "cluster": cluster, "faults": [crash]}
+    scenario["show"] = ["workloads.request_wait_s.mean"]
+    table = feitian_sim.sweep(scenario, {"load[0].arrival.rate": ["20/s", "40/s"]}, output=tmp_path)
+    results = feitian_sim.load(table.attrs["directory"])
+    for name in ("throughput", "cdf"):
+        (axes,) = results.plot(name).axes
+        marked = [np.asarray(line.get_ydata())[line.get_markevery()] for line in axes.lines if line.get_label()[0] != "_"]
+        assert len(marked) == 2
+        assert all(len(heights) and heights.min() > 0 for heights in marked)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["throughput", "latency-tail", "latency-throughput", "sweep"])
 def test_a_figure_goes_into_the_callers_axes(swept, name: str):
     figure = Figure(figsize=(6, 2))

@@ -168,9 +168,9 @@ def test_faults_are_marked_with_the_variants_that_have_them(tmp_path: Path):
     results = sweep(QUEUE | {"variants": {"early": crash("2s"), "late": crash("6s"), "never": {}}}, tmp_path)
     record = results.plot("recovery").time_plot
     spans = [span for span in record.spans if span.kind is SpanKind.SHADED]
-    assert [(span.start_s, span.end_s, span.label.rpartition(" ")[2]) for span in spans] == [
-        (2, 4, "(early)"),
-        (6, 8, "(late)"),
+    assert [(span.start_s, span.end_s, span.label.partition(" crash ")[2]) for span in spans] == [
+        (2, 4, "(only in early)"),
+        (6, 8, "(only in late)"),
     ]
     assert [[line.label for line in panel.lines] for panel in record.panels] == [["early", "late", "never"]]
 

@@ -48,13 +48,22 @@ class SweepAxis:
         scale = ([scale for scale in scales if scale.factor <= middle] or scales[:1])[-1]
         return cls(key, name, tuple(values), dict(zip(values, parsed[1], strict=True)), scale)
 
+    @property
+    def is_named(self) -> bool:
+        """Whether the user has named every value."""
+        return all(map(self._find_name, self.values))
+
+    def _find_name(self, value: str) -> str | None:
+        label = describe_value(self.key, value, choose_detail(self.key, self.values))
+        return self.names.get(label) or self.names.get(value)
+
     def format(self, value: str) -> str:
         """Format a value for a legend; all numbers of the axis get one unit."""
-        detail = choose_detail(self.key, self.values)
-        label = describe_value(self.key, value, detail)
-        if name := self.names.get(label) or self.names.get(value):
+        if name := self._find_name(value):
             return name
         if not self.numbers:
+            detail = choose_detail(self.key, self.values)
+            label = describe_value(self.key, value, detail)
             shortened = [_shorten_classes(describe_value(self.key, other, detail)) for other in self.values]
             return _shorten_classes(label) if len(set(shortened)) == len(shortened) else label
         return f"{self.numbers[value] / self.scale.factor:g} {self.scale.unit}".replace(" 1/", "/").strip()
@@ -148,8 +157,8 @@ class Variants:
         return parse_axes([dict(point.values) for point in self.points])
 
     def format_keys(self, without: str = "") -> str:
-        """Return the title of a legend of :meth:`format_values`."""
-        return ", ".join(axis.name for key, axis in self.axes.items() if key != without)
+        """Return the title of a legend of :meth:`format_values`. Values that the user has all named need no title."""
+        return ", ".join(axis.name for key, axis in self.axes.items() if key != without and not axis.is_named)
 
     def format_values(self, point: Point, without: str = "") -> str:
         """Return a variant's values for a legend, except that of the key ``without``."""
@@ -188,7 +197,7 @@ class Variants:
                     triggers.setdefault(key, []).append(trigger)
         marked = []
         for key, points in owners.items():
-            scope = f" ({'; '.join(map(self.format_values, points))})" if len(points) < len(shown) else ""
+            scope = f" (only in {'; '.join(map(self.format_values, points))})" if len(points) < len(shown) else ""
             marked += [replace(trigger, name=trigger.name + scope) for trigger in triggers[key]]
         return Timeline(triggers=tuple(sorted(marked, key=lambda trigger: trigger.start_s)))
 

@@ -75,6 +75,8 @@ _HANDLE_POINTS = 29.0
 _LEGEND_CHARACTERS = 48
 #: Width of the ticks and the label of a y axis.
 _LABELS_IN = 0.7
+#: The most that the ticks and the label of a time axis take from the height of a panel.
+_TIME_AXIS_IN = 0.35
 #: The length of a line of the label of a panel that is one of several.
 _LABEL_CHARACTERS = 18
 #: The hollow markers of a step curve are limited to one in each of so many parts of the axis.
@@ -308,7 +310,10 @@ class Panel:
         """Break the label of the y axis into lines that fit beside one of several panels."""
         if len(self.builder.heights_in) > 1 and "\n" not in self._y_label:
             text = f"{self._y_label} ({self.y_scale.unit})" if self.y_scale.unit else self._y_label
-            self.axes.set_ylabel(fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False))
+            room_points = 72 * (min(self.builder.heights_in) - _TIME_AXIS_IN)
+            if measure_text(text, float(self.axes.yaxis.label.get_fontsize())) > room_points:
+                text = fill(text, _LABEL_CHARACTERS, break_long_words=False, break_on_hyphens=False)
+            self.axes.set_ylabel(text)
 
     def mark_bounds(self, line: Line2D, is_bound: Column) -> None:
         """Draw hollow markers on the points of a line that are lower bounds."""

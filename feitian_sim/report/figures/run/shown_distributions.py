@@ -23,6 +23,9 @@ from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.units import LOG_RANGE, PERCENT, scale_of
 from feitian_sim.report.figures.study.overlays import with_few_variants
 
+#: The markers of a line are at these shares of its height. At its ends, the axes would cut them in half.
+_MARKED_SHARES = np.array([0.1, 0.3, 0.5, 0.7, 0.9])
+
 
 @dataclass(frozen=True, slots=True)
 class _Sample:
@@ -117,7 +120,8 @@ def _draw_panel(builder: FigureBuilder, variants: Variants, metric: Metric, samp
     for point, sample in samples.items():
         shares = np.cumsum(sample.counts) / sample.total_count
         series = Series(np.append(sample.values[0], sample.values), np.append(0.0, shares))
-        panel.line(variants.format_values(point), series, variants.get_style(point), steps=True).set_markevery(0.2)
+        line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
+        line.set_markevery(np.searchsorted(series.y, _MARKED_SHARES * shares[-1]).tolist())
     if is_logarithmic:
         panel.set_logarithmic("x", low / scale.factor / 1.3, high / scale.factor * 1.3)
     else:

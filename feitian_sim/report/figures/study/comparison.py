@@ -14,6 +14,7 @@ from typing import Any, Literal
 
 import numpy as np
 from matplotlib.axes import Axes
+from matplotlib.lines import Line2D
 from matplotlib.ticker import NullFormatter
 
 from feitian_sim.experiments.studies.study import Point, is_condition_axis
@@ -24,6 +25,7 @@ from feitian_sim.report.data.series import MIN_BAND_RUNS, Floats, Series
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel
 from feitian_sim.report.figures.drawing.style import (
+    MARK_GREY,
     PAGE_IN,
     VARIANTS,
     SeriesStyle,
@@ -245,6 +247,8 @@ def _point(panel: Panel, x: Floats, y: Floats, series_style: SeriesStyle, is_bou
     drawn.lines[0].set_clip_on(False)
     if is_bound:
         panel.builder.mark_hollow()
+    if x[1] < x[2] or y[1] < y[2]:
+        panel.builder.mark("95 % interval", Line2D([], [], color=MARK_GREY, linewidth=0.8))
 
 
 def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float]) -> None:

@@ -99,6 +99,16 @@ def _space_markers(line: Line2D, positions: Floats, turn: float) -> Column:
     return is_marked
 
 
+def _space_step_markers(line: Line2D, series: Series, turn: float) -> None:
+    """Keep a few markers on a curve over time, but none at zero, where the axis would cut them in half."""
+    is_marked = _space_markers(line, series.x, turn)
+    shown = np.flatnonzero(np.nan_to_num(series.y) != 0)
+    marked = np.intersect1d(np.flatnonzero(is_marked), shown)
+    if len(shown) and not len(marked):
+        marked = shown[[int(turn * len(shown))]]
+    line.set_markevery(np.isin(np.arange(len(series.x)), marked).tolist())
+
+
 def limit_durations(panel: Panel, which: Literal["x", "y"], values_s: Floats) -> None:
     """Fit an axis to the lines. Bands are cut off: they can be many times as wide."""
     values = values_s[values_s > 0] / (panel.x_scale if which == "x" else panel.y_scale).factor
@@ -171,7 +181,7 @@ def _draw_steps(panel: Panel, variants: Variants, means: Mapping[Point, Series])
     largest = max(map(_find_peak, means.values()))
     for number, (point, series) in enumerate(means.items()):
         line = panel.line(variants.format_values(point), series, variants.get_style(point), steps=True)
-        _space_markers(line, series.x, (number + 0.5) / len(means))
+        _space_step_markers(line, series, (number + 0.5) / len(means))
     top = min(1.3 * largest, max(series.largest for series in means.values()))
     bottom = min(0.0, *(float(np.nanmin(series.y, initial=0.0)) for series in means.values()))
     panel.axes.set_ylim(1.05 * bottom / scale.factor, 1.05 * max(top, 0.0) / scale.factor or 1)
