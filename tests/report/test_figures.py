@@ -79,7 +79,7 @@ def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
 
 @pytest.mark.slow
 def test_the_csv_holds_what_the_figure_shows(drawings: dict[str, Drawing]) -> None:
-    drawing = drawings["recovery"]
+    drawing = drawings["repair"]
     shown = [(row["x"], row["y"]) for row in rows(drawing) if row["series"] == "repair"]
     (line,) = (line for axes in drawing.axes for line in axes.lines if line.get_label() == "repair")
     assert [float(x) / 60 for x, _ in shown] == pytest.approx(list(line.get_xdata()))
@@ -188,7 +188,7 @@ def test_an_operation_that_lasts_a_thousand_times_longer_is_inside_the_plot(tmp_
     drawing = Plots(folder).draw("latency")
     assert_nothing_sticks_out(drawing)
     (mark,) = [row for row in rows(drawing) if row["series"] == "oldest unanswered"]
-    (axes,) = [axes for axes in drawing.figure.axes if axes.get_ylabel() == "latency of serve\n(s)"]
+    (axes,) = [axes for axes in drawing.figure.axes if axes.get_ylabel() == "latency of serve (s)"]
     assert axes.get_ylim()[0] < float(mark["y"]) == 1000 < axes.get_ylim()[1]
 
 
