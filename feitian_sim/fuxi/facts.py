@@ -342,7 +342,7 @@ class ProcessEnded(Fact):
 class WorkInterrupted(Fact):
     """A worker has died during a work item, whenever its master learns of that.
 
-    For a job, ``piece`` is ``task/instance/attempt``, with the number of the task.
+    For a job, ``piece`` is ``task/instance/attempt``, with the number of the task in ``fuxi.task_planned``.
     """
 
     machine: str

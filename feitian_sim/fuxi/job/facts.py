@@ -309,7 +309,7 @@ class OutputLost(Fact):
     incarnation: int
 
 
-@fact("fuxi.task_planned", canonical=False, detail=True)
+@fact("fuxi.task_planned", canonical=False)
 class TaskPlanned(Fact):
     """A JobMaster incarnation has planned a task.
 

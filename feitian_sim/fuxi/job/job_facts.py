@@ -96,7 +96,7 @@ class JobRecorder:
         self._logs = logs
 
     def planned(self) -> None:
-        """Emit the detail facts for the planned tasks, their compute times and the already committed instances."""
+        """Emit the planned tasks, and the detail facts for their compute times and the already committed instances."""
         if self._sim.facts.wants(TaskPlanned):
             self._emit_tasks()
         if self._sim.facts.wants(InstanceDrawn):

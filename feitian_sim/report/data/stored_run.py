@@ -33,6 +33,7 @@ _ROUTINE = re.compile(
     r"|kuafu\.(connections|method|answered)|(ots|rds)\.cache_use|oss\.progress"
     r"|pangu\.(operation_bin|progress|request_window)"
     r"|fuxi\.(usage|queue|quota|decisions|units_wanted|job_decisions|job_sent|master_placed|task_phases|instance_ended)"
+    r"|fuxi\.task_planned"
     r"|shennong\.(cost|metric_sampled)|\w+\.(sampled|operation)|odps\.projects|ots\.partition_use|oss\.space"
     r"|rds\.(lag|commit_answered)|nuwa\.(watch_fired|lock_acquired|resource_touched)|zhongkui\.(issued|key_updates_received)"
 )

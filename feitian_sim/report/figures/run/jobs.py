@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 STARTED, ENDED, ATTEMPTS = "fuxi.task_started", "fuxi.task_ended", "fuxi.instance_ended"
 OPEN = "fuxi.instance_open"
 _ABANDONED = "fuxi.instance_abandoned"
+_PLANNED = "fuxi.task_planned"
 #: The facts with which a machine goes down, and comes up again.
 _MACHINE_OUTAGES = (
     ("hardware.machine_crashed", "hardware.machine_restarted"),
@@ -102,10 +103,13 @@ def _end_with_machines(run: Tables, attempts: dict[str, Column]) -> None:
 
 
 def _end_with_workers(run: Tables, job: str, attempts: dict[str, Column]) -> None:
+    is_own = run.column(_PLANNED, "app") == job
+    task_names = dict(zip(run.column(_PLANNED, "number")[is_own], run.column(_PLANNED, "task")[is_own], strict=True))
     for death in iterate_facts(run, "fuxi.work_interrupted"):
         if death.app == job:
-            _, instance, attempt = map(int, death.piece.split("/"))
+            task_number, instance, attempt = map(int, death.piece.split("/"))
             is_hit = (attempts["instance"] == instance) & (attempts["attempt"] == attempt)
+            is_hit &= attempts["task"] == task_names.get(task_number)
             is_hit &= (attempts["machine"] == death.machine) & (attempts["started_s"] <= death.time_s)
             _end_attempts(attempts, is_hit, death.time_s, "worker lost")
 
