@@ -351,6 +351,8 @@ class _Runner:
         }
         if names := study.base.scenario.variant_names:
             plan["variant_names"] = names
+        if any(variant.scenario.pangu and variant.scenario.pangu.dataset for variant in study.variants.values()):
+            plan["has_dataset"] = True
         write_json(self._folder.path / PLAN, plan)
 
     def _describe_setup(self, study: Study) -> Setup:

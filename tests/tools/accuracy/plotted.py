@@ -24,7 +24,7 @@ from feitian_sim.report.data.variants import Variants
 from feitian_sim.report.figures.drawing.builder import base_unit
 from feitian_sim.report.figures.drawing.units import Scale
 from feitian_sim.report.figures.run import FIGURES, repair
-from feitian_sim.report.figures.study import overlays
+from feitian_sim.report.figures.study import overlays, recovery
 from feitian_sim.report.figures.study.catalogue import OVERLAYS
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
@@ -101,7 +101,10 @@ def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str
         read_shortfalls=lambda _: [],
     )
     recorders = {name: _Recorder() for name in names}
-    with patch.multiple(overlays, draw_time_axis=_Sink(), paper_style=ExitStack):
+    with (
+        patch.multiple(overlays, draw_time_axis=_Sink(), paper_style=ExitStack),
+        patch.object(recovery, "_is_about_pangu", return_value=True),
+    ):
         for name, recorder in recorders.items():
             layout: Any = SimpleNamespace(select=lambda panels, *_: panels, create_builder=recorder)
             OVERLAYS[name](variants, layout)

@@ -5,14 +5,14 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.report.data.curves import trace_repair
+from feitian_sim.report.data.curves import fit_bins, trace_repair
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.data.series import Floats, average_steps, peaks, step_series, window_of
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale, rate
-from feitian_sim.report.figures.run.operations import sampled, window_edges
+from feitian_sim.report.figures.run.operations import WINDOWS, sampled
 
 _RATE = SeriesStyle(GREEN, SOLID)
 _BACKLOG = SeriesStyle(VERMILLION, DASHED)
@@ -26,7 +26,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """
     if not repaired(data):
         return Omitted("nothing was repaired")
-    windows = window_edges(data)
+    windows = fit_bins(data.duration_s, WINDOWS, data.timeline.triggers)
     backlog = step_series(windows, [_backlog(run, windows) for run in data.runs])
     running = sampled(data, "pangu.repair_queue", "running")
     has_traffic = not is_about_pangu(data)
@@ -47,7 +47,13 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def is_about_pangu(data: RunData) -> bool:
     """Whether a workload calls Pangu, or the scenario gives it a dataset."""
-    return "pangu" in data.answer.called_systems or bool((data.scenario.get("pangu") or {}).get("dataset"))
+    return bool((data.scenario.get("pangu") or {}).get("dataset")) or any(map(is_pangu_called, data.runs))
+
+
+def is_pangu_called(run: Tables) -> bool:
+    """Whether a workload has sent requests to Pangu itself, and not only through a job or a service."""
+    kinds = ("pangu.operation", "pangu.operation_bin", "pangu.progress")
+    return any(run.count(kind) > run.count(kind, load="") for kind in kinds)
 
 
 def repaired(data: RunData) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, REPAIR_TIMES, THROUGHPUTS
+from feitian_sim.experiments.studies.request import read_plan_entry
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.curves import trace_repair
@@ -14,6 +15,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, Layout, Omitted
 from feitian_sim.report.figures.drawing.spans import STRIP_PANEL, add_strips, list_strips, measure_strips_in
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.time_plot import Span
+from feitian_sim.report.figures.run.repair import is_pangu_called
 from feitian_sim.report.figures.study import overlays
 
 #: The height of a panel of lines, and the height that the time axis takes from the panels, in inches.
@@ -23,9 +25,13 @@ _AXIS_IN = 0.3
 
 @overlays.with_few_variants
 def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
-    """Draw the states of each variant's run 0, degraded chunks, repair traffic and each workload's throughput."""
+    """Draw the states of each variant's run 0, degraded chunks, repair traffic and each workload's throughput.
+
+    As for a run, Pangu's panels are here only if the scenario is about Pangu.
+    """
     shortfalls = [shortfall for point in variants.shown for shortfall in variants.read_shortfalls(point)]
-    panels = {} if find_shortfall(shortfalls, *REPAIR_TIMES, *COPY_TIMES) else _collect_repair(variants)
+    shows_pangu = _is_about_pangu(variants) and find_shortfall(shortfalls, *REPAIR_TIMES, *COPY_TIMES) is None
+    panels = _collect_repair(variants) if shows_pangu else {}
     if not panels and not variants.timeline.triggers:
         return Omitted("there was no fault, operation, rollout or surge")
     if not find_shortfall(shortfalls, *THROUGHPUTS) and not any(shortfall.load for shortfall in shortfalls):
@@ -45,6 +51,12 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
         overlays.draw_step_panels(builder, variants, {name: panels[name] for name in names if name in panels})
     caption = "How the systems reacted in each variant, and what the workloads got." + variants.describe_runs()
     return overlays.finish_over_time(builder, variants, "recovery", "Recovery of each variant", caption)
+
+
+def _is_about_pangu(variants: Variants) -> bool:
+    """Whether a workload calls Pangu, or a variant gives it a dataset."""
+    runs = (run for point in variants.shown for run in variants.open_runs(point))
+    return bool(read_plan_entry(variants.folder, "has_dataset")) or any(map(is_pangu_called, runs))
 
 
 def _collect_repair(variants: Variants) -> dict[str, overlays.StepCurves]:
