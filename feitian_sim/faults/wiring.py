@@ -343,7 +343,7 @@ class InstalledFault:
         for option, value in severity.items():
             self._sim.emit(SeverityDrawn(self.id, target, option, float(value)))
         self._emit_role()
-        self._context.datacenter.transfer_meter.read_followed()
+        self._context.datacenter.transfer_meter.read_totals()
         self._sim.emit(FaultStarted(self.id, self._kind, target))
         self._context.injecting = self.id
         held_ns = lasting if duration_ns is None else duration_ns
@@ -371,7 +371,7 @@ class InstalledFault:
             self._sim.emit(RoleTargeted(self.id, target.named_role, position))
 
     def _end(self, target: str, undo: Undo | None, then: Callable[[], None] | None) -> None:
-        self._context.datacenter.transfer_meter.read_followed()
+        self._context.datacenter.transfer_meter.read_totals()
         self._sim.emit(FaultEnded(self.id, self._kind, target))
         if undo is not None:
             undo()

@@ -245,7 +245,7 @@ class Transferred(Fact):
 
     Pangu's purposes are ``repair`` and ``move``, the bytes written for them, and ``repair-read``. Fuxi's are
     ``job-input``, ``job-shuffle`` and ``job-output``, without replicas or parity. Samples may be omitted while the total
-    is 0. The explicit model also emits Pangu's totals when copies start and end, and when a fault starts or ends.
+    is 0. The explicit model also emits Pangu's totals when copies start and end, and all when a fault starts or ends.
     """
 
     purpose: str

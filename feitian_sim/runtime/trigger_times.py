@@ -10,6 +10,8 @@ from feitian_sim.kernel.measures.columns import select
 from feitian_sim.kernel.measures.metric import Column, Tables
 
 FAULT_STARTED = "faults.started"
+#: The facts with which a fault starts and ends.
+FAULT_CHANGES = (FAULT_STARTED, "faults.ended")
 OPERATION_REQUESTED = "operations.requested"
 ROLLOUT_STARTED = "dayu.rollout_started"
 ROLLOUT_REJECTED = "dayu.rollout_rejected"

@@ -8,8 +8,9 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.answer.triggers import name_role_fault
 from feitian_sim.kernel.measures.incident import Effect, Period, Timeline
+from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
-from feitian_sim.report.data.curves import curves_of, trace_repair
+from feitian_sim.report.data.curves import curves_of, read_run, trace_repair
 from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
 from feitian_sim.report.data.series import held
 from feitian_sim.report.data.stored_run import StoredRun
@@ -213,3 +214,84 @@ def test_a_fault_on_a_leader_is_named_by_its_role(tmp_path):
         faults=[{"kind": "process-kill", "at": "5s", "target": {"leader": "nuwa.server"}}],
     )
     assert "Nuwa leader killed" in {row[1] for row in results.plot("recovery").rows}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+def test_the_bytes_before_a_fault_are_those_of_a_run_that_ends_there(tmp_path, model):
+    """The requests take several seconds, and the fault is between two samples."""
+    scenario = {
+        "sample_every": "10s",
+        "pangu": {"model": model, "dataset": {"bytes": "2GiB", "file_size": "256MiB"}},
+        "load": [{"kind": "read", "name": "readers", "read_size": "256MiB", "clients": 4}],
+    }
+    fault = {"kind": "disk-slow", "at": "13.3s", "factor": 50, "target": {"role": "pangu.chunkserver", "mode": "all"}}
+    moved_bytes = []
+    for own in ({"duration": "13.3s"}, {"duration": "30s", "faults": [fault]}):
+        rate = _read_line(_run(tmp_path, **scenario, **own).plot("throughput"), "readers", "run")
+        moved_bytes.append(np.diff(np.minimum(rate.x, 13.3)) @ rate.y[:-1])
+    assert moved_bytes[1] == pytest.approx(moved_bytes[0], rel=0.01)
+
+
+@pytest.mark.slow
+def test_the_repair_queue_does_not_rise_before_the_fault(tmp_path):
+    results = _run(
+        tmp_path,
+        duration="10m",
+        pangu={"dataset": {"bytes": "1GiB"}, "repair": {"delay": "0s"}},
+        faults=[{"kind": "disk-fail", "at": "101.3s", "target": {"machine": "r1/m1", "mode": "all"}}],
+    )
+    backlog = _read_line(results.plot("repair"), "backlog", "replicas to restore")
+    assert 101.3 <= backlog.x[backlog.y > 0][0] < 105
+
+
+def test_the_death_of_a_worker_does_not_end_the_bar_of_another_task():
+    """Instance 0 of two tasks runs on one machine. Only the worker of the task with the number 1 dies."""
+    attempt = {"time_s": 20.0, "job": "two", "instance": 0, "attempt": 1, "machine": "r0/m0", "started_s": 2.0}
+    facts = {
+        "fuxi.task_planned": [{"app": "two", "number": 0, "task": "left"}, {"app": "two", "number": 1, "task": "right"}],
+        "fuxi.instance_open": [attempt | {"task": task, "backup": False} for task in ("left", "right")],
+        "fuxi.work_interrupted": [{"time_s": 10.0, "machine": "r0/m0", "app": "two", "piece": "1/0/1"}],
+    }
+    columns = {kind: {name: np.array([row[name] for row in own]) for name in own[0]} for kind, own in facts.items()}
+    attempts = all_attempts_of(Tables(lambda kind: columns.get(kind, {}), duration_s=20.0), "two")
+    assert dict(zip(attempts["task"], attempts["time_s"], strict=True)) == {"left": 20.0, "right": 10.0}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_dataset", [False, True])
+def test_the_recovery_of_a_study_has_the_panels_of_pangu_only_if_it_is_about_pangu(tmp_path, has_dataset):
+    """The job writes its output to Pangu, so chunks are degraded in any case. Only a variant has the dataset."""
+    task = {"instances": 8, "time": "1s", "resources": {"cpu": 1}, "output": {"to": "pangu", "bytes": "1MiB"}}
+    scenario = {
+        "name": "study",
+        "duration": "30s",
+        "cluster": CLUSTER,
+        "pangu": {},
+        "fuxi": {},
+        "load": [JOBS | {"jobs": [{"name": "one", "tasks": {"work": task}}]}],
+        "faults": [{"kind": "rack-power-loss", "at": "20s", "target": {"rack": "r3"}}],
+    }
+    axes = {"pangu.dataset.bytes": ["64MiB", "128MiB"]} if has_dataset else {"pangu.repair.rate": ["5MB/s", "10MB/s"]}
+    table = feitian_sim.sweep(scenario, axes, output=tmp_path, jobs=1)
+    rows = feitian_sim.load(table.attrs["directory"]).plot("recovery").data()
+    assert rows["series"].str.contains("chunks degraded").any()
+    assert ("chunks" in set(rows["panel"])) == has_dataset
+
+
+@pytest.mark.slow
+def test_the_input_of_a_job_before_a_fault_is_that_of_a_run_that_ends_there(tmp_path):
+    task = {"input": {"files": "/dataset/*", "split": "256MiB"}, "rate": "20MB/s", "resources": {"cpu": 1}}
+    scenario = {
+        "sample_every": "2s",
+        "pangu": {"dataset": {"bytes": "1GiB", "file_size": "256MiB"}},
+        "fuxi": {},
+        "load": [JOBS | {"jobs": [{"name": "one", "tasks": {"scan": task}}]}],
+    }
+    fault = {"kind": "disk-slow", "at": "2.8s", "factor": 50, "target": {"role": "pangu.chunkserver", "mode": "all"}}
+    moved_bytes = []
+    for own in ({"duration": "2.8s"}, {"duration": "6s", "faults": [fault]}):
+        rate = read_run(_run(tmp_path, **scenario, **own).run_folders[0]).job_rates["input"]
+        moved_bytes.append(np.diff(np.minimum(rate.x, 2.8)) @ rate.y[:-1])
+    assert moved_bytes[1] == pytest.approx(moved_bytes[0], rel=0.01)
+    assert moved_bytes[0] > 0

@@ -37,19 +37,26 @@ class TransferMeter:
         # For each followed purpose: the starts and ends since its last reading.
         self._unread_events: dict[str, int] = {}
         self._active_counts: dict[str, int] = {}
+        # A fault with many targets needs only one reading of the purposes that are not followed.
+        self._totals_read_ns: int | None = None
         sim.probes.append(self._sample)
 
     def follow(self, *purposes: str) -> None:
-        """Also emit the totals of these purposes when their flows start and end, and at :meth:`read_followed`."""
+        """Also emit the totals of these purposes when their flows start and end."""
         for purpose in purposes:
             self._unread_events[purpose] = 0
             self._active_counts[purpose] = 0
 
-    def read_followed(self) -> None:
-        """Emit the totals of the followed purposes that have active flows. Call it when their rates may change."""
+    def read_totals(self) -> None:
+        """Emit the totals that may have grown since their last reading. Call it when their rates may change."""
         for purpose, active_count in self._active_counts.items():
             if active_count:
                 self._read(purpose)
+        if self._totals_read_ns != self._sim.now and self._sim.facts.wants(Transferred):
+            self._totals_read_ns = self._sim.now
+            for purpose in self._transfers:
+                if purpose not in self._active_counts:
+                    self._emit_total(purpose)
 
     def track(self, transfer: Transfer, *purposes: str) -> None:
         """Count the bytes of ``transfer`` towards each of ``purposes``, whether it completes or not."""

@@ -11,6 +11,7 @@ from feitian_sim.hardware import Flow
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.pangu.reads.locality import ReadLocality
+from feitian_sim.runtime.trigger_times import FAULT_CHANGES
 
 
 class OperationProgress:
@@ -57,13 +58,16 @@ class OperationProgress:
 
 
 class ProgressMeter:
-    """Emits ``pangu.progress`` for all clients of a cell at each sample."""
+    """Emits ``pangu.progress`` for all clients of a cell at each sample, and when a fault starts or ends."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
         self._running: dict[OperationProgress, tuple[str, str]] = {}
         self._abandoned: Counter[tuple[str, str]] = Counter()
+        self._sampled_ns: int | None = None
         sim.probes.append(self._sample)
+        for kind in FAULT_CHANGES:
+            sim.facts.subscribe(kind, lambda _time_ns, _fact: self._sample())
 
     def start(self, progress: OperationProgress, load: str, op: str) -> None:
         """Start to sample an operation."""
@@ -79,6 +83,9 @@ class ProgressMeter:
             self._abandoned[key] += progress.measured_bytes
 
     def _sample(self) -> None:
+        if self._sampled_ns == self._sim.now:
+            return
+        self._sampled_ns = self._sim.now
         in_flight: Counter[tuple[str, str]] = Counter()
         for progress, key in self._running.items():
             in_flight[key] += progress.measure()

@@ -33,7 +33,8 @@ class Progress(Fact):
     """Sampled, unless both are 0: the bytes that have moved for a load's operations that have not succeeded.
 
     ``in_flight_bytes`` belong to running operations. ``abandoned_bytes`` is the total of those that have failed or lost
-    their client. A byte counts once, however many replicas, fragments or attempts carry it.
+    their client. A byte counts once, however many replicas, fragments or attempts carry it. A sample is also taken
+    when a fault starts or ends.
     """
 
     load: str

@@ -1,8 +1,8 @@
 """Byte rates over time, for figures and the console: differences of sampled totals, like the hardware's own traffic.
 
 The start and end of an operation do not say when its bytes moved: it may have waited through an outage. So no rate is
-reconstructed from them, and no window is shorter than the sampling interval. The exception is Pangu's copies in the
-explicit model, whose totals are also recorded when copies start and end.
+reconstructed from them, and windows end at samples. The totals of requests and transfers are also recorded when a fault
+starts or ends, and those of Pangu's copies in the explicit model when copies start and end.
 """
 
 from __future__ import annotations
@@ -35,10 +35,11 @@ def align_to_samples(run: Tables, windows: Floats) -> Floats:
 
 def operation_rate(run: Tables, done: Mapping[str, Column], progress: Mapping[str, Column], windows: Floats) -> Floats:
     """Return the bytes per second in each window, given successful operations and their rows of ``pangu.progress``."""
-    times_s = _sample_times_s(run, windows)
+    faults_s = np.concatenate([run.column("faults.started", "time_s"), run.column("faults.ended", "time_s")])
+    times_s = np.union1d(_sample_times_s(run, windows), faults_s[faults_s < windows[-1] - 1e-6])
     totals = _sum_finished(done, times_s)
     if progress:
-        samples = np.searchsorted(times_s, progress["time_s"] - 1e-6)
+        samples = np.searchsorted(times_s, np.minimum(progress["time_s"], times_s[-1]) - 1e-10)
         totals += np.bincount(samples, progress["in_flight_bytes"] + progress["abandoned_bytes"], len(times_s))
     return _differentiate(times_s, totals, windows)
 

@@ -162,11 +162,10 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
             for column in ("used_seconds", "capacity_seconds")
         )
         curves.utilization[resource] = step_series(windows, [used / np.where(capacity > 0, capacity, np.inf)])
-    windows = _divide_run(run, _FINE_WINDOWS)
     if run.count("fuxi.app_submitted"):
-        aligned = align_to_samples(run, windows)
+        windows = _fit_sampled_bins(run, curves.triggers)
         for name, purpose in _JOB_PURPOSES.items():
-            curves.job_rates[name] = step_series(aligned, [copy_rate(run, purpose, aligned)])
+            curves.job_rates[name] = step_series(windows, [copy_rate(run, purpose, windows)])
     for name in sorted(set(run.column(PluginSample.kind, "name").tolist())):
         curves.recorded[name] = _trace_recorded(run, name, curves.triggers)
     return curves
@@ -183,6 +182,17 @@ def fit_bins(duration_s: float, count: int, triggers: Sequence[Trigger], sorted_
     If the caller of the figure has chosen a width, all bins have that width.
     """
     return _divide_at_cuts(_find_bin_cuts_s(duration_s, triggers, sorted_times_s), count)
+
+
+def _fit_sampled_bins(run: Tables, triggers: Sequence[Trigger]) -> Floats:
+    """Return bin edges for a total of bytes, which is known only at the samples and at the faults."""
+    samples_s = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+    if CHOSEN_WINDOW_S.get() is not None:
+        return samples_s
+    cuts_s = _find_bin_cuts_s(run.duration_s, [trigger for trigger in triggers if trigger.effect is Effect.FAULT], None)
+    # A bin that is much narrower than the others would show mostly noise.
+    is_apart = np.abs(samples_s[:, None] - cuts_s).min(axis=1) >= np.median(np.diff(samples_s)) / 4
+    return np.union1d(cuts_s, samples_s[is_apart])
 
 
 def _find_bin_cuts_s(duration_s: float, triggers: Sequence[Trigger], sorted_times_s: Floats | None) -> Floats:
@@ -258,7 +268,7 @@ def _add_load(curves: RunCurves, run: Tables, load: str, requests: LoadRequests)
         curves.failure_rates[load] = trace_rate(requests, outcomes.failed, rate_bins)
     curves.active_until_s[load] = float(requests.end_s.max(initial=0.0))
     if has_operations or not has_ended:
-        curves.byte_rates[load] = _trace_bytes(run, load, rate_bins)
+        curves.byte_rates[load] = _trace_bytes(run, load, rate_bins, curves.triggers)
     if (stats := measure_after_warmup(requests, run.warmup_s)) is not None:
         curves.achieved_per_s[load] = stats.rate_per_s
     if count > 1:
@@ -304,17 +314,17 @@ def _confine_rates(windows: Floats, rates: Floats, start_s: float, end_s: float)
     return step_series(steps_s, [confined])
 
 
-def _trace_bytes(run: Tables, load: str, rate_bins: Floats) -> Series:
+def _trace_bytes(run: Tables, load: str, rate_bins: Floats, triggers: Sequence[Trigger]) -> Series:
     """Return the steps of the bytes per second of a workload of Pangu.
 
     If most bytes belong to requests that are brief beside a bin, they count with their answers, in ``rate_bins``. Longer
-    requests show their progress, which is known only at the samples.
+    requests show their progress, which is known only at the samples and at the faults.
     """
     done = rows(with_bins(run, rate_bins).columns(_OPERATION), load=load, ok=True)
     if done and _are_brief(done, round_window_s(run.duration_s, _FINE_WINDOWS) / 2):
         moved = _measure_answered_bytes_per_s(done, rate_bins)
         return add_sampling_error(step_series(rate_bins, [moved]), done, "size_bytes")
-    windows = align_to_samples(run, _divide_run(run, _FINE_WINDOWS))
+    windows = _fit_sampled_bins(run, triggers)
     done = rows(with_bins(run, windows).columns(_OPERATION), load=load, ok=True)
     moved = operation_rate(run, done, rows(run.columns("pangu.progress"), load=load), windows)
     return add_sampling_error(step_series(windows, [moved]), done, "size_bytes")

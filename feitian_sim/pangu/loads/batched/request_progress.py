@@ -7,12 +7,13 @@ from collections.abc import Mapping
 
 import numpy as np
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import LATE, Simulation
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING
 from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
+from feitian_sim.runtime.trigger_times import FAULT_CHANGES
 
 
 class RequestProgress:
@@ -30,13 +31,20 @@ class RequestProgress:
         self._failed_bytes: Counter[str] = Counter()
         self._abandoned_bytes: Counter[str] = Counter()
         sim.facts.subscribe(OperationBin, self._count_failed)
+        self._sampled_ns: int | None = None
         sim.probes.append(self._sample)
+        for kind in FAULT_CHANGES:
+            # After the requests, which catch up with the clock in the same way.
+            sim.facts.subscribe(kind, lambda *_: sim.call_with_priority(LATE, 0, self._sample))
 
     def _count_failed(self, _time_ns: int, ended: OperationBin) -> None:
         if not ended.ok:
             self._failed_bytes[ended.load] += ended.size_bytes
 
     def _sample(self) -> None:
+        if self._sampled_ns == self._sim.now:
+            return
+        self._sampled_ns = self._sim.now
         traffic = self._hardware.traffic
         requests = traffic.requests
         is_used = np.ones(len(traffic.legs), dtype=np.bool_)
