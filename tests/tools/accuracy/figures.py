@@ -7,7 +7,8 @@
 - The summary does not report a normal rate for an outage in which nothing was answered.
 - The figures that compare variants have a line for each load, and pass through the run's metrics.
 
-Only :mod:`.plotted` calls the code under test. The expected values are computed here, from raw columns.
+Only :mod:`.plotted` calls the code under test. The expected values are computed here, from raw columns, and in
+:mod:`.figure_events`, which has the comparisons with single events and also applies them to stored runs.
 """
 
 from __future__ import annotations
@@ -29,10 +30,19 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.services.oss import errors as oss_errors
 from feitian_sim.services.rds import errors as rds_errors
+from tests.tools.accuracy.figure_events import (
+    PANGU,
+    Curve,
+    Finding,
+    RunFacts,
+    accept_regular_answers,
+    check_percentiles,
+    check_request_rates,
+    read_requests,
+)
 from tests.tools.accuracy.plotted import collect_answer, collect_curves, collect_lines, collect_overlays
 from tests.tools.accuracy.sections import loads_of
 
-Finding = tuple[str, str]
 Lines = dict[tuple[str, str], Series]
 #: By figure and panel, a line and its unit of y.
 Overlays = dict[str, dict[str, tuple[Series, str]]]
@@ -41,10 +51,9 @@ _TOLERANCE = 0.15
 #: A disk counts a request of up to this size at one instant, while its bytes take time to reach the client.
 _PIECE_BYTES = 1280 << 10
 _EPSILON_S = 1e-6
-_PANGU = "pangu.operation"
 #: The facts that end requests, each with the errors that are certainly failures (None: all of them).
 _REQUESTS = (
-    (_PANGU, None),
+    (PANGU, None),
     ("fuxi.service_request", None),
     ("ots.operation", None),
     ("oss.operation", (oss_errors.INTERNAL_ERROR, oss_errors.REQUEST_TIMEOUT, oss_errors.SERVICE_UNAVAILABLE)),
@@ -100,12 +109,16 @@ def check_figures(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     if loaded.scenario.pangu is not None:
         yield from _check_throughput(loaded, tables, overlays["throughput"])
         yield from _check_copies(loaded, result, lines_of("recovery"))
+    facts = _open_facts(tables)
     for kind, failures in _REQUESTS:
-        if not (requests := _read_requests(tables, kind)).empty:
-            yield from _check_latencies(requests, failures, lines_of("latency"), tables)
-            service = kind.partition(".")[0]
-            goodput = {("rate", key[1]): line for key, line in lines_of("goodput").items() if key[0].lower() == service}
-            yield from _check_request_rates("goodput", requests[requests["load"] != ""], goodput)
+        if not (requests := read_requests(facts, kind)).empty:
+            requests = requests[requests["load"] != ""]
+            for load in requests["load"].unique():
+                if not tables.count("workloads.request", load=load):
+                    own = accept_regular_answers(facts, requests, load)
+                    yield from check_percentiles(facts, own, failures, _select_panel(lines_of("latency"), load))
+            goodput = _select_panel(lines_of("goodput"), kind.partition(".")[0])
+            yield from check_request_rates("goodput", requests, goodput)
     yield from _check_summary(loaded, result)
     yield from _check_load_overlays(result, overlays)
     yield from _check_cluster_overlays(result, overlays)
@@ -115,21 +128,18 @@ def _read_frame(tables: Tables, kind: str) -> pd.DataFrame:
     return pd.DataFrame(dict(tables.columns(kind)))
 
 
-def _read_requests(tables: Tables, kind: str) -> pd.DataFrame:
-    """Return rows of ``count`` requests that took ``latency_s`` and ended between ``from_s`` and ``time_s``."""
-    requests = _read_frame(tables, kind)
-    if requests.empty:
-        return _read_frame(tables, f"{kind}_bin")
-    if kind == _PANGU and (requests["load"] != "").any():
-        requests = requests[requests["load"] != ""]
-    return requests.assign(
-        count=1,
-        from_s=requests["time_s"],
-        latency_s=requests["time_s"] - requests["start_s"],
-        ok=requests["ok"] if "ok" in requests else requests["error"] == "",
-        op=requests.get("op", ""),
-        load=requests.get("load", ""),
-    )
+def _open_facts(tables: Tables) -> RunFacts:
+    onsets_s = [trigger.start_s for trigger in list_triggers(tables)]
+    return RunFacts(read=partial(_read_frame, tables), duration_s=tables.duration_s, onsets_s=onsets_s)
+
+
+def _select_panel(lines: Lines, panel: str) -> dict[str, Curve]:
+    """Return the lines of a panel by their labels. The case of the panel's name does not matter."""
+    return {
+        label: Curve(x=series.x, y=series.y, is_bound=series.is_bound)
+        for (name, label), series in lines.items()
+        if name.lower() == panel.lower()
+    }
 
 
 def _compare(
@@ -175,7 +185,7 @@ def _count_edge_bytes(requests: pd.DataFrame | None, start_s: float, end_s: floa
 
 
 def _check_throughput(loaded: Loaded, tables: Tables, panels: dict[str, tuple[Series, str]]) -> Iterator[Finding]:
-    requests, nic = _read_requests(tables, _PANGU), _Counter.read(tables, "nic")
+    requests, nic = read_requests(_open_facts(tables), PANGU), _Counter.read(tables, "nic")
     # Behind a slow network, bytes arrive long after the disk has read them. NICs count both directions.
     delivered = _Counter(nic.times_s, nic.totals / 2)
     # The operations of each load, of which one may not have ended.
@@ -244,85 +254,14 @@ def _check_copies(loaded: Loaded, result: RunResult, lines: Lines) -> Iterator[F
         yield from _compare("the console misses copies that the disks wrote", written, [shown])
 
 
-def _check_request_rates(figure: str, requests: pd.DataFrame, lines: Lines) -> Iterator[Finding]:
-    for (panel, label), series in lines.items():
-        if panel != "rate" or label in ("attempts", "shed"):
-            continue
-        own = requests[requests["ok"] != (label in ("failed", "with an error"))]
-        if label not in ("failed", "with an error", "answered", "goodput"):
-            own = own[own["op"] == label]
-        from_s, until_s, count = (own[name].to_numpy() for name in ("from_s", "time_s", "count"))
-        for (start_s, end_s), rate in zip(pairwise(series.x), series.y, strict=False):
-            least, most = count[(from_s >= start_s) & (until_s < end_s)], count[(until_s >= start_s) & (from_s <= end_s)]
-            if not least.sum() - 0.5 <= rate * (end_s - start_s) <= most.sum() + 0.5:
-                detail = f"{label} from {start_s:g} s to {end_s:g} s: {rate:.4g}/s, but {least.sum()} requests ended"
-                yield f"a rate in the {figure} figure differs from the requests that ended", detail
-                break
-
-
-def _attribute(start_s: Floats, end_s: Floats | float, onsets_s: Sequence[float]) -> Floats:
-    for onset_s in onsets_s:
-        start_s = np.where((start_s < onset_s) & (onset_s <= end_s), onset_s, start_s)
-    return start_s
-
-
-def _check_latencies(
-    requests: pd.DataFrame, failures: Sequence[str] | None, lines: Lines, tables: Tables
-) -> Iterator[Finding]:
-    has_drops = tables.count("workloads.dropped") + tables.count("workloads.dropped_batch") > 0
-    onsets_s = [trigger.start_s for trigger in list_triggers(tables)]
-    unfinished = _read_frame(tables, "run.unfinished")
-    for (panel, label), series in lines.items():
-        own = requests[requests["load"] == panel]
-        open_s = np.zeros(0)
-        if not unfinished.empty:
-            waits = unfinished[unfinished["load"] == panel]
-            open_s = _attribute(np.repeat(waits["start_s"].to_numpy(), waits["count"]), np.inf, onsets_s)
-        if own.empty or tables.count("workloads.request", load=panel):
-            continue
-        if not (answers := _read_frame(tables, "workloads.regular_answer")).empty:
-            own = own.assign(ok=own["ok"] | own["error"].isin(answers["error"][answers["load"] == panel]))
-        is_failure = ~own["ok"] if failures is None else own["error"].isin(failures) & ~own["ok"]
-        failed, share = is_failure[own.index].to_numpy(), int(label[1:]) / 100
-        from_s, until_s, latency_s, count, ok = (
-            own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
-        )
-        # A request belongs to its start, or to the last trigger that it met.
-        from_s, until_s = (_attribute(end_s - latency_s, end_s, onsets_s) for end_s in (from_s, until_s))
-        if "simulated" not in own:
-            from_s = until_s = _attribute(own["start_s"].to_numpy(), own["time_s"].to_numpy(), onsets_s)
-        assert series.is_bound is not None
-        for (start_s, end_s), shown_s, is_bound in zip(pairwise(series.x), series.y, series.is_bound, strict=False):
-            overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
-            inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
-            lost = count[inside & failed].sum()
-            waiting = np.count_nonzero((open_s >= start_s) & (open_s < end_s))
-            if np.isfinite(shown_s) and lost > waiting and not count[overlaps & ~failed].any():
-                yield "the latency figure has a value where nothing succeeded", f"{panel} {label} from {start_s:g} s"
-                return
-            if np.isnan(shown_s):
-                is_wrong = "simulated" not in own and count[inside & ok & (until_s < end_s)].any()
-            else:
-                slowest_s = np.max(latency_s[inside & ok], initial=0.0)
-                slower = (ok | failed) & (np.where(failed, np.maximum(latency_s, slowest_s), latency_s) > 1.001 * shown_s)
-                faster, total = ok & (latency_s < 0.999 * shown_s), count[overlaps].sum() + waiting
-                is_wrong = count[inside & slower].sum() > (1 - share) * total + 2
-                # A bound also counts the requests that still wait.
-                is_wrong |= not (has_drops or is_bound) and count[inside & faster].sum() > share * total + 2
-            if is_wrong:
-                problem = "leaves out failed requests" if lost else "shows a wrong percentile"
-                detail = f"{panel} {label} from {start_s:g} s is {shown_s:.4g} s; {lost} of {count[inside].sum()} failed"
-                yield f"the latency figure {problem}", detail
-                return
-
-
 def _check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     tables = result.tables
     starts_s, ends_s = (tables.column(kind, "time_s") for kind in ("faults.started", "faults.ended"))
     if len(set(starts_s)) != 1 or len(set(ends_s)) != 1 or len(starts_s) != len(ends_s) or loaded.scenario.operations:
         return
     start_s, end_s = starts_s[0], ends_s[0]
-    frames = [requests for kind, _ in _REQUESTS if not (requests := _read_requests(tables, kind)).empty]
+    facts = _open_facts(tables)
+    frames = [requests for kind, _ in _REQUESTS if not (requests := read_requests(facts, kind)).empty]
     answer = collect_answer(loaded, result)
     for load in answer.loads:
         before = load.segments[0] if load.segments and answer.timeline.segments[0].end_s <= start_s else None
@@ -352,25 +291,24 @@ def _check_percentiles(figure: str, series: Series, metric: str, result: RunResu
 
 def _check_load_overlays(result: RunResult, overlays: Overlays) -> Iterator[Finding]:
     tables = result.tables
+    facts = _open_facts(tables)
     for kind, failures in (*_REQUESTS, ("workloads.request", None)):
-        requests = _read_requests(tables, kind)
+        requests = read_requests(facts, kind)
         loads = [] if requests.empty else [load for load in requests["load"].unique() if load]
         for load in loads:
-            own = requests[requests["load"] == load]
+            own = accept_regular_answers(facts, requests, load)
             if load not in overlays["throughput"]:
                 # A service may leave out the requests that only set up a load.
                 if len(own) > 20:
                     yield "the throughput overlay lacks a load", load
                 continue
             series, unit = overlays["throughput"][load]
-            if not (answers := _read_frame(tables, "workloads.regular_answer")).empty:
-                own = own.assign(ok=own["ok"] | own["error"].isin(answers["error"][answers["load"] == load]))
             if unit == "1/s" and (own["ok"].all() or failures is None) and kind != "oss.operation":
-                yield from _check_request_rates("overlaid throughput", own, {("rate", "answered"): series})
+                yield from check_request_rates("overlaid throughput", own, {"answered": Curve(x=series.x, y=series.y)})
             yield from _check_latency_overlays(tables, overlays, own)
         # A metric covers all loads of a service, or one operation of Pangu.
-        if len(loads) == 1 and (kind != _PANGU or requests["op"].nunique() == 1):
-            metric = f"pangu.{requests['op'].iloc[0]}_latency_s" if kind == _PANGU else _LATENCY_METRICS.get(kind)
+        if len(loads) == 1 and (kind != PANGU or requests["op"].nunique() == 1):
+            metric = f"pangu.{requests['op'].iloc[0]}_latency_s" if kind == PANGU else _LATENCY_METRICS.get(kind)
             for figure in ("latency-cdf", "latency-tail"):
                 if metric and loads[0] in overlays[figure] and len(overlays[figure]) == 1:
                     yield from _check_percentiles(figure, overlays[figure][loads[0]][0], metric, result)
