@@ -44,6 +44,8 @@ __all__ = [
 
 _SERVERS_PER_CLIENT = 10
 _FEWEST_CLIENTS = 4
+_HDD_RAW_TB_USD = 18
+_SSD_RAW_TB_USD = 100
 #: Marks a required key that is missing.
 _MISSING = object()
 FAT_TREE_WITH_ZONES = (
@@ -297,11 +299,12 @@ class CostConfig(StrictModel):
         description="A machine without its disks (US dollars); default 6000. Source: the order of a two-socket server of "
         "2024; an assumption, state yours.",
     )
-    raw_tb_usd: float = Field(
-        default=18,
+    raw_tb_usd: float | None = Field(
+        default=None,
         ge=0,
-        description="A raw terabyte of disk (US dollars); default 18. Source: prices of large hard disks in 2024, "
-        "14 to 20; an assumption, state yours.",
+        description=f"A raw terabyte of any disk (US dollars); default: {_HDD_RAW_TB_USD} for a hard disk, and "
+        f"{_SSD_RAW_TB_USD} for a solid-state disk (half_duplex: false). Source: prices in 2024, 14 to 20 for large hard "
+        "disks and of the order of 100 for data-centre SSDs; an assumption, state yours.",
     )
     life_years: float = Field(
         default=5, gt=0, description="Lifetime of machines and disks (years); default 5. Source: usual depreciation."
@@ -317,6 +320,18 @@ class CostConfig(StrictModel):
         description="Power of the whole building over that of the machines (ratio); default 1.5. Source: Uptime "
         "Institute's surveys, 2020 to 2023: 1.55 to 1.6 on average, 1.1 to 1.2 in the largest.",
     )
+
+    def get_machine_usd(self, machine: MachineConfig) -> float:
+        """Return the price of a machine without its disks: its own, or else that of the cluster."""
+        return self.machine_usd if machine.price_usd is None else machine.price_usd
+
+    def get_raw_tb_usd(self, group: DiskGroup) -> float:
+        """Return the price of a raw terabyte of some disks: their own, that of the cluster, or that of their medium."""
+        if group.raw_tb_usd is not None:
+            return group.raw_tb_usd
+        if self.raw_tb_usd is not None:
+            return self.raw_tb_usd
+        return _HDD_RAW_TB_USD if group.config.half_duplex else _SSD_RAW_TB_USD
 
 
 class ClusterConfig(StrictModel):

@@ -140,11 +140,10 @@ def price_usd(cluster: ClusterConfig) -> float:
     """Cost of all machines and disks (US dollars), each kind at its own price where it has one."""
     costs, machines, disks = cluster.costs, 0.0, 0.0
     for kind in cluster.kinds:
-        own = kind.machine.price_usd
-        machines += kind.count * (costs.machine_usd if own is None else own)
+        machines += kind.count * costs.get_machine_usd(kind.machine)
         for group in kind.machine.disk_groups:
             raw_tb = kind.count * group.count * group.config.capacity / _TB
-            disks += raw_tb * (costs.raw_tb_usd if group.raw_tb_usd is None else group.raw_tb_usd)
+            disks += raw_tb * costs.get_raw_tb_usd(group)
     return machines + disks
 
 
