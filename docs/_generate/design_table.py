@@ -59,7 +59,7 @@ _CELLS = """\
 |---|---|
 | `✗ 1` | The value misses a requirement or the fill limit, is less than the stored data, or follows a failed repair |
 | `* 14 h` | The best of its row: it leads every other design by more than the error, see below |
-| `1 in 56 million` | A probability |
+| `1 in 56 million` | A probability. Above one half, it is a percentage |
 | `14 h` above `(12 h to 16 h)` | With `--runs`: the mean over the layouts, and its 95 % interval |
 | `up to 100 %` | An upper bound: the value cannot be computed |
 | `> 14 h` | A lower bound: the repair had not ended, or the estimate leaves something out |

@@ -68,9 +68,14 @@ def format_in_scale(value: float | None, factor: float, unit: str) -> str:
 
 
 def format_probability(probability: float) -> str:
-    """A probability in [0, 1] with two significant digits: ``1 in 770``, ``1 in 56 million``, ``1 in 2.5e18``, ``0``."""
+    """A probability in [0, 1] with two significant digits: ``1 in 770``, ``1 in 56 million``, ``1 in 2.5e18``, ``0``.
+
+    Above one half it is a percentage, with more digits only where two would round it to certainty: ``73 %``, ``99.7 %``.
+    """
     if probability <= 0:
         return "0"
+    if probability > 0.5:
+        return format_quantity(probability if probability > 0.99 else round(probability, 2), "ratio")
     count = float(f"{1 / probability:.2g}")
     if count >= 1000 * _LARGE_NUMBERS[0][0]:
         return f"1 in {count:.2g}".replace("e+", "e")
@@ -109,6 +114,11 @@ def format_row(values: Sequence[float | None], unit: str) -> list[str]:
         is_tiny = unit == "s" and value is not None and 0 < abs(value) < factor / 1000
         texts.append(format_seconds(value) if is_tiny else format_in_scale(value, factor, name))
     return texts
+
+
+def format_alternatives(values: Sequence[float | None], unit: str) -> list[str]:
+    """Format values to choose from as :func:`format_row` does, but each time in its own unit: ``11 s``, ``2 h``."""
+    return list(map(format_seconds, values)) if unit == "s" else format_row(values, unit)
 
 
 def format_labelled(label: str, values: Sequence[float | None], unit: str) -> list[str]:

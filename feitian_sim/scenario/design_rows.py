@@ -23,6 +23,7 @@ NAMED_ROWS = ("design.named_at_risk_s", "design.named_last_copy_s", "design.name
 ANY_UNIT = "unit"
 #: "A larger unit" is meant as it is written.
 _FAILING_UNIT = re.compile(rf"(?<!larger )\b{ANY_UNIT}\b")
+_IN_POWER_OUTAGE = "in a power outage that destroys 1 % of machines on average"
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,15 +135,16 @@ def _list_rows() -> Iterator[DesignRow]:
     )
     yield DesignRow(
         name="design.outage_loss_ratio",
-        label="probability of data loss if 1 % of machines fail at once",
+        label=f"probability of data loss {_IN_POWER_OUTAGE}",
         unit="ratio",
         better="lower",
         definition="The probability that any data is lost in one power outage, from which each machine fails to return "
-        "with a small, equal probability. It is not part of `design.yearly_loss_ratio`.",
+        "with a probability of 1 %, independently of the others. So some outages destroy more than 1 % of the machines. "
+        "It is not part of `design.yearly_loss_ratio`.",
     )
     yield DesignRow(
         name="design.outage_loss_bytes",
-        label="expected size of a data loss if 1 % of machines fail at once",
+        label=f"expected size of a data loss {_IN_POWER_OUTAGE}",
         unit="B",
         better="lower",
         definition="The expected user data that is lost, given a loss in a power outage.",

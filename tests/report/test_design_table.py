@@ -62,7 +62,7 @@ def test_rows_stand_under_headings_with_one_value_and_its_unit_in_each_cell():
         "design.yearly_loss_ratio": ["* 1 in 77 million", "1 in 19 million"],
         "design.outage_loss_ratio": ["1 in 770", "* 1 in 49,000"],
         "design.outage_loss_bytes": ["* 240 GB", "15 TB"],
-        "design.rack_at_risk_s": ["* 14 h", "56 h"],
+        "design.rack_at_risk_s": ["* 14 h", "2.33 d"],
         "design.worst_fill_ratio": ["70 %", "70 %"],
         "design.switch_ratio": ["-", "50 %"],
     }
@@ -183,7 +183,7 @@ def test_the_screen_states_the_sampling_error_and_the_prices():
     sampled = create_assessment(yearly=replace(risk, chance=replace(risk.chance, low=0.7e-6, high=1.4e-6)))
     screen = read_screen(create_assessment(), sampled)
     assert screen.count("Sampling error") == screen.count("Sampling error: up to 40 %.") == 1
-    assert all(phrase in screen for phrase in ("cluster.costs", SETUP.prices, SETUP.throttle))
+    assert all(phrase in screen for phrase in ("cluster.costs", SETUP.prices, SETUP.throttle, SETUP.repair_wait))
     assert screen.index(SETUP.hardware) < screen.index(SETUP.data) < screen.index("Fault tolerance")
 
 
@@ -196,7 +196,10 @@ def test_nothing_is_recommended_without_requirements():
     ("probability", "text"),
     [
         (0, "0"),
-        (1, "1 in 1"),
+        (1, "100 %"),
+        (0.9972, "99.72 %"),
+        (0.734, "73 %"),
+        (0.5, "1 in 2"),
         (0.4, "1 in 2.5"),
         (1.3e-3, "1 in 770"),
         (1.001e-6, "1 in 1 million"),
@@ -205,7 +208,7 @@ def test_nothing_is_recommended_without_requirements():
         (4e-19, "1 in 2.5e18"),
     ],
 )
-def test_every_probability_is_one_in_n(probability: float, text: str):
+def test_a_probability_is_one_in_n_up_to_a_half_and_then_a_percentage(probability: float, text: str):
     risk = create_risk(probability)
     table = create_table({"a": create_assessment(yearly=risk, outage=risk)})
     assert read_cells(table, "design.yearly_loss_ratio")[1] == read_cells(table, "design.outage_loss_ratio")[1] == text
@@ -224,8 +227,8 @@ def test_intervals_bounds_and_missing_values_are_explained():
     }
     table = create_table(designs)
     # The mean of 14, 28 and 42 h, with a margin of t(2) = 4.30 standard errors of 8.08 h.
-    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["28 h", "> 9 h", "-"]
-    assert "(0 h to 62.8 h)" in format_cell(describe_assessment(table), "")
+    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["1.17 d", "> 9 h", "-"]
+    assert "(0 s to 2.62 d)" in format_cell(describe_assessment(table), "")
     screen = " ".join(format_screen(describe_assessment(table)).split())
     for phrase in (
         "3 layouts",
@@ -234,6 +237,45 @@ def test_intervals_bounds_and_missing_values_are_explained():
         "wide is rejected: it needs 14 racks",
     ):
         assert phrase in screen
+
+
+def test_each_time_has_its_own_unit_in_the_table_the_details_and_the_answer():
+    hours = {"fast": 11 / 3600, "slow": 2.0, "slowest": 3.0}
+    designs = {name: Assessment(incidents={"rack": (create_loss("rack", time_h),)}) for name, time_h in hours.items()}
+    table = create_table(designs)
+    assert read_cells(table, "design.rack_at_risk_s")[1:] == ["* 11 s", "2 h", "3 h"]
+    shown = choose_design(replace(table, show=("design.rack_at_risk_s",)), [], None, library())
+    assert all(text in shown.answer[0] for text in ("11 s", "2 h", "3 h"))
+    assert "slow (2 h)" in choose_design(table, [], "design.rack_at_risk_s", library()).answer[1]
+    losses = (create_loss("rack", 11 / 3600), create_loss("rack", 2))
+    mixed = describe_assessment(create_table({"a": Assessment(incidents={"rack": losses})}))
+    assert re.search(r"rack r0 .* 11 s .*\n.*rack r0 .* 2 h ", format_screen(mixed, everything=True))
+
+
+@pytest.mark.parametrize(("outcome", "times"), [(RepairOutcome.LOST, "- -"), (RepairOutcome.NO_ROOM, "> 2 h > 2 h")])
+def test_the_end_of_a_simulation_is_not_shown_as_the_end_of_a_risk(outcome: RepairOutcome, times: str):
+    loss = replace(create_loss("rack", 2, outcome), last_copy_s=7200.0)
+    report = describe_assessment(create_table({"a": Assessment(incidents={"rack": (loss,)})}))
+    assert f"rack r0 1 {outcome} {times} " in " ".join(format_screen(report, everything=True).split())
+
+
+@pytest.mark.parametrize("count", [3, 4])
+def test_no_label_reaches_into_the_column_of_a_design(count: int):
+    names = list(POLICY_STYLES)[:count]
+    section = tabulate_designs(create_table({name: create_assessment(1 + index) for index, name in enumerate(names)}))
+    lines = format_screen(Report(title="", sections=[replace(section, legend="")])).splitlines()
+    (widest,) = (line for line in lines if "77 million" in line)
+    column_start = widest.index("* 1 in 77 million")
+    assert any(line.startswith("    ") for line in lines[2:])
+    assert all(not line[column_start - 2 : column_start].strip() for line in lines)
+
+
+def test_the_rows_on_a_share_of_the_machines_name_the_power_outage():
+    """Of 100 machines, 1 % is one, which destroys nothing. The rows are for outages that destroy so many on average."""
+    table = create_table({"a": create_assessment()})
+    for name in ("design.outage_loss_ratio", "design.outage_loss_bytes"):
+        assert all(phrase in read_cells(table, name)[0] for phrase in ("power outage", "1 %", "on average"))
+    assert "fail at once" not in format_screen(describe_assessment(table), everything=True)
 
 
 def test_a_named_loss_has_its_own_rows():
@@ -278,8 +320,6 @@ def test_four_designs_have_their_values_on_one_line_and_name_each_resource_once(
     words = " ".join(screen.split())
     assert words.count("Concurrent repairs per server") == words.count(last_resource) == 1
     assert ("Rack uplinks with crush" in words) == (last_resource == "Rack uplinks")
-    # A label extends into the free space beside a short value.
-    assert "Machines that can fail without data loss" in screen
 
 
 def test_chances_combine_without_rounding_to_zero():

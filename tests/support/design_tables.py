@@ -32,6 +32,7 @@ SETUP = Setup(
     placement="pangu",
     prices="$6,000 per machine",
     throttle="4 concurrent repairs per server",
+    repair_wait="A repair starts 15 min after a machine fails",
 )
 
 

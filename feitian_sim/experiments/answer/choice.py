@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.measures.metric import AtLeast, Direction
 from feitian_sim.kernel.measures.phrases import join_words
-from feitian_sim.kernel.number_format import format_quantity, format_row
+from feitian_sim.kernel.number_format import format_alternatives, format_quantity
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -88,7 +88,7 @@ def find_runner_up(candidates: Sequence[Candidate], choice: Choice, objective: O
     if not choice.chosen or not others:
         return None
     name = (min if objective.better == "lower" else max)(others, key=values.__getitem__)
-    _, value = format_row([values[choice.chosen[0]], values[name]], objective.unit)
+    _, value = format_alternatives([values[choice.chosen[0]], values[name]], objective.unit)
     return name, value
 
 

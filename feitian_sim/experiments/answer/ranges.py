@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from feitian_sim.kernel.measures.phrases import capitalize, join_words
-from feitian_sim.kernel.number_format import format_row
+from feitian_sim.kernel.number_format import format_alternatives
 
 
 def describe_values(label: str, unit: str, values: Mapping[str, float | None]) -> str:
@@ -16,7 +16,7 @@ def describe_values(label: str, unit: str, values: Mapping[str, float | None]) -
     known = {name: value for name, value in values.items() if value is not None}
     if not known:
         return f"{capitalize(label)}: no variant has a value."
-    texts = dict(zip(known, format_row(list(known.values()), unit), strict=True))
+    texts = dict(zip(known, format_alternatives(list(known.values()), unit), strict=True))
     first, *others = known
     clauses = [f"{texts[first]} with {first}"]
     if others:

@@ -984,12 +984,16 @@ class PanguConfig(StrictModel):
         return 2 * self.commit_seeks
 
     @property
+    def typical_copy_bytes(self) -> int:
+        """The size of a full chunk, or of a piece of a mean file of the dataset if that is smaller."""
+        if self.dataset is None:
+            return self.chunk_size
+        return int(min(self.chunk_size, self.dataset.file_size.expected() / self.stripe_chunks))
+
+    @property
     def typical_dispatch_ns(self) -> int:
-        """The mean dispatch cost of copying a full chunk, or a piece of a mean file of the dataset if that is smaller."""
-        size_bytes = self.chunk_size
-        if self.dataset is not None:
-            size_bytes = int(min(size_bytes, self.dataset.file_size.expected() / self.stripe_chunks))
-        return self.repair.compute_dispatch_ns(size_bytes, self.scheme.data_count)
+        """The mean dispatch cost of copying :attr:`typical_copy_bytes`."""
+        return self.repair.compute_dispatch_ns(self.typical_copy_bytes, self.scheme.data_count)
 
     @property
     def writes_avoid_stale(self) -> bool:

@@ -209,21 +209,8 @@ def _format_columns(table: Table, columns: Sequence[int], width: int) -> list[Ri
             lines += _wrap(row.text, width, style="bold")
             indent = _INDENT
         else:
-            cells = _style_cells(row, widths)
-            own_widths = _widen_label(table, cells, widths)
-            lines += _format_row(table, cells, own_widths, gap=gap, indent=indent, is_header=False)
+            lines += _format_row(table, _style_cells(row, widths), widths, gap=gap, indent=indent, is_header=False)
     return lines
-
-
-def _widen_label(table: Table, cells: Sequence[RichText], widths: Mapping[int, int]) -> Mapping[int, int]:
-    """Return the widths of the columns in one row, whose label also gets the free space left of its first number."""
-    columns = list(widths)
-    if not table.has_whole_labels or len(columns) < 2 or columns[1] not in table.numeric:
-        return widths
-    first = columns[1]
-    used_width = max(1, *map(cell_len, cells[first].plain.split("\n")))
-    spare_width = max(0, widths[first] - used_width)
-    return {**widths, 0: widths[0] + spare_width, first: widths[first] - spare_width}
 
 
 def _wrap_label(label: RichText, width: int) -> list[RichText]:

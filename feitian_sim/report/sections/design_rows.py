@@ -20,7 +20,13 @@ from feitian_sim.experiments.assessment.rows import (
 from feitian_sim.experiments.assessment.table import Cell, DesignTable, RowDefinition
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.phrases import capitalize
-from feitian_sim.kernel.number_format import choose_scale, format_in_scale, format_quantity, format_row
+from feitian_sim.kernel.number_format import (
+    choose_scale,
+    format_alternatives,
+    format_in_scale,
+    format_quantity,
+    format_seconds,
+)
 from feitian_sim.report import model
 from feitian_sim.report.model import Heading, Mark, Row
 from feitian_sim.report.sections.design_marks import CAPACITY_ROWS, FILL_ROWS, mark_row
@@ -142,7 +148,7 @@ def _format_values(row: RowDefinition, cells: Sequence[Cell]) -> list[str]:
     if is_size_of_loss:
         # The sizes differ a thousandfold between policies.
         return [format_quantity(value, row.unit) for value in values]
-    return format_row(values, get_display_unit(row))
+    return format_alternatives(values, get_display_unit(row))
 
 
 def _format_cell(cell: Cell, text: str, interval: str, mark: Mark | None) -> model.Cell:
@@ -158,11 +164,11 @@ def _format_cell(cell: Cell, text: str, interval: str, mark: Mark | None) -> mod
 
 
 def _format_interval(cell: Cell, row: Sequence[Cell], unit: str) -> str:
-    """Return the interval over the layouts in the unit of its row, in parentheses; "" if its ends read the same."""
+    """Return the interval over the layouts, in parentheses; "" if its ends read the same."""
     if cell.interval is None or not all(map(math.isfinite, cell.interval)):
         return ""
     scale = choose_scale([other.value for other in row], unit)
-    low, high = (format_in_scale(end, *scale) for end in cell.interval)
+    low, high = (format_seconds(end) if unit == "s" else format_in_scale(end, *scale) for end in cell.interval)
     return f"({low} to {high})" if low != high else ""
 
 

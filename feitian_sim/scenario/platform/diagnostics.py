@@ -16,6 +16,8 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.requests import find_requests, is_load_withheld
 from feitian_sim.workloads.custom import is_controller
 
+LOAD_NOT_RECOVERED = "load-not-recovered"
+
 
 def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
     """Yield each refinement of a run's sample, and each shortfall that remained."""
@@ -55,4 +57,4 @@ def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> 
                 f"workload {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "
                 f"end, compared with {format_number(recovery.before_per_s)} before the incident"
             )
-            yield create_degraded("load-not-recovered", message, subject=name)
+            yield create_degraded(LOAD_NOT_RECOVERED, message, subject=name)

@@ -53,6 +53,21 @@ def test_a_key_that_decides_the_capacity_gets_no_warning(run: Run) -> None:
     assert "data moved if" not in screen
 
 
+@pytest.mark.parametrize(
+    ("axis", "scope"), [("rs-2-2", "in `feitian assess`"), ("null,rs-2-2", "with pangu.redundancy=rs-2-2:")]
+)
+def test_replicas_under_a_code_get_a_warning(run: Run, axis: str, scope: str) -> None:
+    """On five racks, a third loss stops the writes of three replicas but not of two. The code cannot be read by then."""
+    Path("a.yaml").write_text(
+        "{name: code, duration: 1m, cluster: {racks: 5, machines_per_rack: 1,"
+        " machine: {disks: 1, disk: {capacity: 20MB}}}, pangu: {dataset: {bytes: 4MB, file_size: 64KiB}}}"
+    )
+    axes = (f"--vary=pangu.redundancy={axis}", "--vary=pangu.replicas=2,3")
+    screen = run("assess", "a.yaml", "--quick", "--incidents=disk", *axes)
+    assert f"pangu.replicas has no effect {scope}" in screen
+    assert screen.count("has no effect") == 1
+
+
 def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
     """A machine holds 4 of 12 pieces, or up to 5 of 14."""
     Path("a.yaml").write_text(
@@ -62,7 +77,7 @@ def test_a_code_that_a_lost_machine_destroys_is_named_first(run: Run) -> None:
     )
     screen = run("assess", "a.yaml", "--quick", "--all")
     assert screen.startswith("With rs-10-4, the loss of one machine destroys data.")
-    assert "1 server fails 1 in 1 0 " in screen
+    assert "1 server fails 100 % 0 " in screen
 
 
 def test_hdfs_can_hold_what_it_stores(run: Run) -> None:

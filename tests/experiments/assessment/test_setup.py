@@ -1,4 +1,4 @@
-"""What a table of designs says about the setup, and about the most utilised resource."""
+"""What a table of designs says about the setup, the most utilised resource and the clients."""
 
 from __future__ import annotations
 
@@ -6,10 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from feitian_sim.experiments.assessment.clients import measure_clients
 from feitian_sim.experiments.assessment.design import Design
-from feitian_sim.experiments.assessment.model import Missing, Utilisation
+from feitian_sim.experiments.assessment.model import Clients, Missing, Utilisation
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.utilisation import measure_worst_utilisation
+from feitian_sim.pangu.survey.measures import price_usd
 from feitian_sim.scenario import Loaded, load
 from tests.support.design_tables import ASSUMPTIONS
 
@@ -37,6 +39,60 @@ def test_the_setup_has_what_the_scenario_states(tmp_path: Path, placement: str, 
     assert all(part in setup.throttle for part in ("3 concurrent", "7 in the cluster", "12 MB/s"))
 
 
+def load_preset(folder: Path, preset: str, *overrides: str) -> Loaded:
+    path = folder / "throttle.yaml"
+    path.write_text(
+        f"{{extends: {preset}, name: throttle, duration: 1h,"
+        " cluster: {racks: 1, machines_per_rack: 5, machine: {disks: 4, disk: hdd-4tb}},"
+        " pangu: {model: batched, dataset: {bytes: 12TB}}}"
+    )
+    return load(path, overrides, lint=False)
+
+
+@pytest.mark.parametrize(
+    ("preset", "overrides", "phrases"),
+    [
+        # 4 MiB in 100.4 ms. The delay is 10 min, and a machine is dead after 23.2 s.
+        ("ceph", (), ("42 MB/s", "100 ms after each 4.19 MB", "4 seeks", "10 min after a disk", "10.4 min after a mach")),
+        # A piece has half of each object.
+        ("ceph", ("pangu.redundancy=rs-2-2",), ("21 MB/s", "100 ms after each 2.1 MB")),
+        ("ceph", ("pangu.repair={dispatch_cost: 0s, map_interval: 0s}",), ("as fast as the disks and the network",)),
+        # One block of 128 MiB in each heartbeat of 3 s. A machine is dead after 630 s, at the next scan of every 300 s.
+        ("hdfs", ("pangu.dataset.file_size=1GiB",), ("sending server", "45 MB/s", "every 3 s", "10.5 min to 15.5 min")),
+        # 64 MiB take 1.34 s at 50 MB/s, and 1.9 s more. A fifth of the 20 disks is 4.
+        ("gfs", ("pangu.dataset.file_size=1GiB",), ("4 in the cluster", "21 MB/s", "1.9 s", "as soon as a disk fails")),
+        ("gfs", ("pangu.repair={delay: 5m, lazy_below: 3}",), ("20 min after", "5 min earlier", "2 more failures")),
+    ],
+)
+def test_the_throttle_has_what_limits_a_repair_and_the_wait_before_it(
+    tmp_path: Path, preset: str, overrides: tuple[str, ...], phrases: tuple[str, ...]
+) -> None:
+    setup = describe_setup(load_preset(tmp_path, preset, *overrides))
+    line = f"{setup.throttle}. {setup.repair_wait}"
+    assert [phrase for phrase in phrases if phrase not in line] == []
+    assert "GB/s" not in line
+
+
+def test_unequal_machines_have_their_own_slots_and_prices(tmp_path: Path) -> None:
+    kinds = (
+        "cluster.machines=[{name: old, racks: 2, machine: {disks: 2, disk: hdd-4tb, price_usd: 1000}},"
+        " {name: new, machine: {disks: 6, disk: ssd-1tb}}]"
+    )
+    setup = describe_setup(load_cluster(tmp_path, "cluster.machine={}", kinds))
+    assert "2 to 6 concurrent repairs" in setup.throttle
+    assert "$1,000 to $6,000 per machine, $18 per raw TB of hard disks and $100 per raw TB of SSDs" in setup.prices
+
+
+@pytest.mark.parametrize(
+    ("disk", "stated_usd", "raw_tb_usd"), [("hdd-2tb", "null", 18), ("ssd-1tb", "null", 100), ("nvme-8tb", "31", 31)]
+)
+def test_the_default_price_follows_the_medium(tmp_path: Path, disk: str, stated_usd: str, raw_tb_usd: int) -> None:
+    overrides = (f"cluster.machine.disk={{preset: {disk}, capacity: 1TB}}", f"cluster.costs.raw_tb_usd={stated_usd}")
+    loaded = load_cluster(tmp_path, *overrides)
+    assert price_usd(loaded.scenario.cluster) == pytest.approx(8 * (6000 + raw_tb_usd))
+    assert f"${raw_tb_usd} per raw TB" in describe_setup(loaded).prices
+
+
 @pytest.mark.parametrize(
     ("racks", "phrase"), [("A,A,B", "3 machines in 2 racks,"), ("A,A,z", "2 in 1 rack,"), ("x,y,z", "racks unknown")]
 )
@@ -61,3 +117,16 @@ def test_the_most_utilised_resource_is_the_one_that_was_made_scarce(tmp_path: Pa
     assert isinstance(utilisation, Utilisation)
     assert resource in utilisation.resource
     assert utilisation.ratio > 0.9
+
+
+@pytest.mark.slow
+def test_clients_are_not_expected_to_recover_without_the_lost_unit(tmp_path: Path) -> None:
+    """The readers saturate the disks, so they keep two thirds of their rate once one of three racks is gone."""
+    overrides = (
+        "cluster={racks: 3, machines_per_rack: 1}",
+        "pangu={replicas: 2, dataset: {bytes: 8GB}, heartbeat: {timeout: 10s}, request_budget: 3000}",
+        "load=[{kind: read, clients: 16, read_size: 64MiB}]",
+    )
+    design = Design(load_cluster(tmp_path, *overrides))
+    assert isinstance(measure_clients(design, ASSUMPTIONS), Clients)
+    assert "never recovered" not in str(design.diagnostics)

@@ -163,7 +163,7 @@ def draw_outages(table: DesignTable, designs: Sequence[_Design], layout: Layout)
         panel.axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
         panel.axes.set(xlabel="assumed power outages per year")
     destroyed = format_quantity(table.assumptions.outage_loss_ratio, "ratio")
-    caption = f"Each outage destroys {destroyed} of the machines."
+    caption = f"Each outage destroys {destroyed} of the machines on average."
     rows = (_YEARLY_ROW, _OUTAGE_ROW)
     if bounded := [name for name, _, column in drawn if any(_is_lower_bound(column, row) for row in rows)]:
         caption += f" Lower bound: {_name_few(bounded)}."
