@@ -137,6 +137,8 @@ class ClusterMap(ABC):
         self._grown: Base | None = None
         # The mask of usable servers of the last table, as bytes, and that table.
         self._latest: tuple[bytes, GroupTable] | None = None
+        # The mask of usable disks in the last call of predict_loss, as bytes, and the result of that call.
+        self._predicted: tuple[bytes, Ints, Servers] | None = None
 
     def __deepcopy__(self, _memo: object) -> ClusterMap:
         # Its tables are large, and depend on nothing that changes.
@@ -201,14 +203,24 @@ class ClusterMap(ABC):
         """Return, in ascending order, the groups of ``base`` that have a disk that is out, before or after upmaps."""
         is_out = np.r_[base.members[self.disks.server] & ~is_in, False]
         servers = np.unique(self.server_of[is_out]).tolist()
-        parts = [np.zeros(0, dtype=np.int64)]
+        is_displaced = np.zeros(len(base.table.disks), dtype=np.bool_)
         for table in (base.table, base.hashed) if len(base.upmaps) else (base.table,):
             if len(servers) > _FEW_SERVERS:
-                parts.append(np.flatnonzero(is_out[table.disks]) // self.shape.width)
+                is_displaced[np.flatnonzero(is_out[table.disks]) // self.shape.width] = True
                 continue
             for groups in (table.holding([server]) for server in servers):
-                parts.append(groups[is_out[table.disks[groups]].any(axis=1)])
-        return np.unique(np.concatenate(parts))
+                is_displaced[groups[is_out[table.disks[groups]].any(axis=1)]] = True
+        return np.flatnonzero(is_displaced)
+
+    def displace(self, base: Base, is_in: Mask) -> tuple[Ints, Servers]:
+        """Return the groups of :meth:`list_displaced` and their new disks. The caller must not change the arrays.
+
+        A loss is often simulated right after :meth:`predict_loss`, whose result is then reused.
+        """
+        if base is self.start and self._predicted is not None and self._predicted[0] == is_in.tobytes():
+            return self._predicted[1:]
+        groups = self.list_displaced(base, is_in)
+        return groups, self.recompute(base, groups, is_in) if len(groups) else base.table.disks[groups]
 
     def recompute(self, base: Base, groups: Ints, is_in: Mask) -> Servers:
         """Return the disks of the ascending ``groups`` of ``base`` if only the disks ``is_in`` can be used."""
@@ -250,8 +262,9 @@ class ClusterMap(ABC):
     def predict_loss(self, is_lost: Mask) -> tuple[Ints, Servers]:
         """Return the groups that the loss of these disks displaces from the start, and their new disks."""
         is_in = self.present[self.disks.server] & ~is_lost
-        groups = self.list_displaced(self.start, is_in)
-        return groups, self.recompute(self.start, groups, is_in)
+        groups, disks = self.displace(self.start, is_in)
+        self._predicted = is_in.tobytes(), groups, disks
+        return groups, disks
 
     @property
     def settled(self) -> ClusterMap:

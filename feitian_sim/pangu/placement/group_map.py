@@ -87,15 +87,14 @@ class GroupMap:
             self._members[self.server_of[:-1][usable]] = True
             self._whole = cluster.find_whole(self._members).table
         base = cluster.find_base(self._members, usable)
-        displaced = cluster.list_displaced(base, usable)
+        displaced, new_disks = cluster.displace(base, usable)
         groups = np.union1d(displaced, self._displaced) if base is self._base else np.arange(len(self.disks))
         self._base = base
         self._displaced = displaced
         self.usable = usable.copy()
         before = self.disks[groups]
         self.disks[groups] = base.table.disks[groups]
-        if len(displaced):
-            self.disks[displaced] = cluster.recompute(base, displaced, usable)
+        self.disks[displaced] = new_disks
         is_changed = (before != self.disks[groups]).any(axis=1)
         return groups[is_changed], before[is_changed]
 
@@ -180,10 +179,18 @@ class GroupMap:
 
 def _match(table: GroupTable, disks: Servers, numbers: Ints) -> Ints:
     hashes, order = table.by_disk_hash
-    wanted = row_hashes(disks)
-    start, end = (np.searchsorted(hashes, wanted, side) for side in ("left", "right"))
-    draws = (mixed(numbers, np.zeros(1, dtype=np.int64)) >> np.uint64(1)).astype(np.int64)
-    groups = order[np.minimum(start + draws % np.maximum(end - start, 1), len(order) - 1)]
     # Weighted rows are dealt to the groups in turn.
     in_turn = numbers % len(order) if table.slots is None else table.slots[numbers % len(table.slots)]
-    return np.where((table.disks[in_turn] == disks).all(axis=1), in_turn, np.where(end > start, groups, NO_GROUP))
+    groups: Ints = in_turn.astype(np.int64)
+    others = np.flatnonzero((table.disks[groups] != disks).any(axis=1))
+    wanted = row_hashes(disks[others])
+    start = np.searchsorted(hashes, wanted)
+    last = len(order) - 1
+    counts = (hashes[np.minimum(start, last)] == wanted).astype(np.int64)
+    # Few groups have the same disks as another, and only those need a second search.
+    shared = np.flatnonzero(hashes[np.minimum(start + 1, last)] == wanted)
+    counts[shared] = np.searchsorted(hashes, wanted[shared], "right") - start[shared]
+    draws = (mixed(numbers[others], np.zeros(1, dtype=np.int64)) >> np.uint64(1)).astype(np.int64)
+    drawn = order[np.minimum(start + draws % np.maximum(counts, 1), last)]
+    groups[others] = np.where(counts > 0, drawn, NO_GROUP)
+    return groups

@@ -1,5 +1,7 @@
 """What real CRUSH means for repair, growth and capacity, on generated trees."""
 
+from unittest.mock import patch
+
 import numpy as np
 import pytest
 
@@ -60,6 +62,17 @@ def test_the_groups_of_a_disk_stay_in_its_host_only_under_a_code(width, low, hig
         _, disks = group_map.cluster.predict_loss(np.arange(240) == disk)
         stays += (disks // 8 == disk // 8).any(axis=1).tolist()
     assert low <= np.mean(stays) <= high
+
+
+def test_a_predicted_loss_is_not_hashed_again_and_does_not_stand_for_another():
+    group_map, plain_map = (prepare(cluster([1] * 6, disks=2), 3, SpreadRule()).create_group_map() for _ in range(2))
+    group_map.cluster.predict_loss(np.arange(12) == 0)
+    with patch.object(group_map.cluster, "hash_groups", wraps=group_map.cluster.hash_groups) as hash_groups:
+        for lost_disk in (0, 5):
+            group_map.remap(np.arange(12) != lost_disk)
+            plain_map.remap(np.arange(12) != lost_disk)
+            assert np.array_equal(group_map.disks, plain_map.disks)
+    assert hash_groups.call_count == 1
 
 
 def test_a_coded_disk_is_rebuilt_by_the_seven_others_of_its_host():

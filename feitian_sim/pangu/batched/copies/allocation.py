@@ -191,8 +191,8 @@ def _list_links(disk: Disk) -> tuple[int, int, int]:
     config = disk.config
     if not config.half_duplex:
         return disk.read_link, disk.write_link, NO_LINK
-    read_link = disk.read_link if config.read_bandwidth < config.head_bandwidth else NO_LINK
-    write_link = disk.write_link if config.write_bandwidth < config.head_bandwidth else NO_LINK
+    read_link = disk.read_link if config.read_bandwidth < config.write_bandwidth else NO_LINK
+    write_link = disk.write_link if config.write_bandwidth < config.read_bandwidth else NO_LINK
     return read_link, write_link, disk.read_links[-1]
 
 
@@ -203,8 +203,11 @@ def _allocate_links(datacenter: DataCenter, disks: Sequence[Disk]) -> Rows[Link]
         count, capacity=hardware.capacity[:count] / SECOND, available_ratio=1.0, members=1, pool=np.arange(count)
     )
     heads = [disk.read_links[-1] for disk in disks]
-    links["positioning_bytes"][heads] = [disk.config.positioning_bytes(1) for disk in disks]
-    links["positioning_spread"][heads] = [disk.config.seek_spread for disk in disks]
+    models = {id(disk.config): disk.config for disk in disks}
+    positioning_bytes = {key: model.positioning_bytes(1) for key, model in models.items()}
+    seek_spreads = {key: model.seek_spread for key, model in models.items()}
+    links["positioning_bytes"][heads] = [positioning_bytes[id(disk.config)] for disk in disks]
+    links["positioning_spread"][heads] = [seek_spreads[id(disk.config)] for disk in disks]
     links["stream_seek_ns"][list(hardware.stream_seek_ns)] = list(hardware.stream_seek_ns.values())
     return links
 

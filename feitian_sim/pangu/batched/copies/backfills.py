@@ -11,7 +11,7 @@ from collections.abc import Callable
 import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers, sort_distinct
+from feitian_sim.pangu.batched.arrays import Column, Ints, Mask, Numbers, sort_distinct
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
@@ -229,8 +229,8 @@ class Backfills:
             copies.running["step"][numbers] = plan.running[: len(numbers)]
             # Rows that could move and need no step have arrived, unless their group lacks a disk.
             is_whole = ((wanted.disks >= 0) & (self._map.disks[wanted.groups] >= 0)).all(axis=1)
-            arrived = np.setdiff1d(wanted.rows[wanted.may_move & is_whole], plan.steps["row"])
-            self._misplaced = np.setdiff1d(self._misplaced, arrived, assume_unique=True)
+            arrived = _exclude(wanted.rows[wanted.may_move & is_whole], plan.steps["row"])
+            self._misplaced = _exclude(self._misplaced, arrived)
         steps = plan.steps
         is_leaving = ~accepting[table.server_of[steps["old_disk"]]]
         steps["lane"] = np.where(steps["old_disk"] < 0, REPAIR, np.where(is_leaving, DRAIN, BALANCE))
@@ -239,7 +239,7 @@ class Backfills:
         planned = steps["row"][steps["is_ready"]].astype(np.int32)
         idle = planned.copy()
         table.tickets[idle[: table_loops.shift(table, idle, IDLE, PLANNED)]] = ticket
-        others = np.setdiff1d(self._misplaced, steps["row"])
+        others = _exclude(self._misplaced, steps["row"])
         is_moving = steps["is_ready"] & (steps["lane"] != REPAIR)
         self.has_deferred = bool(is_moving.any() or (table.states[others] & PLACE_BITS >= PLANNED).any())
         if len(steps) or len(copies.steps):
@@ -294,3 +294,11 @@ class Backfills:
         if self._is_balancing != (moves > 0):
             self._is_balancing = moves > 0
             self._sim.call_at(time_ns, self._sim.emit, BalancePlanned(moves, "moving" if moves else "balanced"))
+
+
+def _exclude(rows: Numbers, excluded: Column) -> Numbers:
+    """Return the ``rows`` that are not ``excluded``, in their order. ``np.setdiff1d`` would hash and sort both arrays."""
+    if not len(rows):
+        return rows
+    kept: Numbers = rows[np.isin(rows, excluded, invert=True, kind="table")]
+    return kept
