@@ -275,6 +275,8 @@ def test_the_rows_on_a_share_of_the_machines_name_the_power_outage():
     table = create_table({"a": create_assessment()})
     for name in ("design.outage_loss_ratio", "design.outage_loss_bytes"):
         assert all(phrase in read_cells(table, name)[0] for phrase in ("power outage", "1 %", "on average"))
+    shown = choose_design(replace(table, show=("design.outage_loss_ratio",)), [], None, library())
+    assert shown.answer[0].endswith("on average: 1 in 770.")
     assert "fail at once" not in format_screen(describe_assessment(table), everything=True)
 
 

@@ -18,7 +18,7 @@ def describe_values(label: str, unit: str, values: Mapping[str, float | None]) -
         return f"{capitalize(label)}: no variant has a value."
     texts = dict(zip(known, format_alternatives(list(known.values()), unit), strict=True))
     first, *others = known
-    clauses = [f"{texts[first]} with {first}"]
+    clauses = [f"{texts[first]} with {first}" if len(values) > 1 else texts[first]]
     if others:
         lowest = min(others, key=known.__getitem__)
         highest = max(others, key=known.__getitem__)
