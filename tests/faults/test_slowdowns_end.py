@@ -148,7 +148,9 @@ cluster:
   machines_per_rack: 1
   machine: {disks: 1, disk: {seek: 10ms, constant_time: true}}
   clients: {machines: 1}
-pangu: {dataset: {bytes: 1GiB}, log: {nvram: true}, request: {read_cost: 1ms, write_cost: 1ms}}
+# The slow machines also run the Paxos groups, whose failover would outlast the fault.
+nuwa: {log: {election_timeout: 2s}}
+pangu: {dataset: {bytes: 1GiB}, log: {nvram: true, election_timeout: 2s}, request: {read_cost: 1ms, write_cost: 1ms}}
 """
 SERVERS = "machine: 'r*/m0', mode: all"
 FAULTS = {
