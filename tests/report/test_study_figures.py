@@ -122,7 +122,7 @@ def test_faults_have_no_panel_and_a_p99_of_few_requests_is_marked(tmp_path: Path
         "workloads.requests_per_s[users]",
         "workloads.latency_s[users].p99",
     ]
-    assert any(text.endswith("\N{DAGGER}") for text in list_texts(drawing))
+    assert any("p99 latency\N{DAGGER}" in text.replace("\n", " ") for text in list_texts(drawing))
 
 
 @pytest.mark.slow

@@ -7,13 +7,16 @@ needs no declaration to appear in the summary.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import pairwise
 from pathlib import Path
 
+import numpy as np
+
 from feitian_sim.experiments.results.fact_lookup import FactLookup
-from feitian_sim.kernel.measures.incident import divide
-from feitian_sim.kernel.measures.metric import Durations, Metric, Tables
+from feitian_sim.kernel.measures.incident import Segment, Trigger, divide
+from feitian_sim.kernel.measures.metric import Column, Durations, Floats, Metric, Tables
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.segment_stats import WindowStats, measure
+from feitian_sim.runtime.segment_stats import WindowStats, attribute_times_s, measure
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD
 from feitian_sim.scenario.metrics import library
@@ -39,6 +42,26 @@ def measure_after_warmup(requests: LoadRequests, warmup_s: float) -> WindowStats
     """Return the statistics of one load from ``warmup_s`` on; None if it was not active then."""
     segments = divide((), (), warmup_s, requests.tables.duration_s)
     return measure(requests, segments, [range(len(segments))])[0]
+
+
+def measure_in_bins(
+    requests: LoadRequests, edges_s: Floats, triggers: Sequence[Trigger]
+) -> tuple[WindowStats | None, ...]:
+    """Return a load's statistics in each bin between ``edges_s``, by the rules of the table of phases."""
+    starting: list[list[Trigger]] = [[] for _ in edges_s[1:]]
+    for trigger in triggers:
+        starting[np.searchsorted(edges_s[1:-1], trigger.start_s, side="right")].append(trigger)
+    segments = [
+        Segment(start_s=start_s, end_s=end_s, triggers=tuple(own))
+        for (start_s, end_s), own in zip(pairwise(edges_s.tolist()), starting, strict=True)
+    ]
+    return measure(requests, segments, [[index] for index in range(len(segments))])
+
+
+def find_latency_times_s(requests: LoadRequests, rows: Column | slice, triggers: Sequence[Trigger]) -> Floats:
+    """Return the time to which the table of phases attributes the latency of each request in ``rows``."""
+    trigger_starts_s = sorted(trigger.start_s for trigger in triggers)
+    return attribute_times_s(requests.start_s[rows], requests.end_s[rows], trigger_starts_s)
 
 
 def find_distribution(name: str) -> Metric | None:

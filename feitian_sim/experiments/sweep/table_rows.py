@@ -69,6 +69,28 @@ def list_table_rows(
     return (*rows, *sorted(details, key=lambda row: groups.index(row.group)))
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WorkloadValueNames:
+    """The names of a workload's main values."""
+
+    requests: str
+    failed: str
+    unanswered: str
+    rate: str
+    p99: str
+
+
+def name_workload_values(workload: str) -> WorkloadValueNames:
+    """Return the names under which a study has the main values of a workload."""
+    return WorkloadValueNames(
+        requests=format_name(REQUESTS, workload),
+        failed=format_name(FAILED, workload),
+        unanswered=format_name(UNANSWERED, workload),
+        rate=format_name(RATE, workload),
+        p99=format_name(LATENCY, workload, "p99"),
+    )
+
+
 def _list_workload_rows(runs: Sequence[StoredRun], requested: Sequence[str]) -> list[TableRow]:
     """Return the rows of each workload's metrics."""
     workloads = [name for run in runs for name in list_table_workloads(run.record.metrics, run.record.shortfalls)]

@@ -8,17 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import pairwise
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from feitian_sim.experiments.answer.requests import find_latency_times_s, measure_in_bins
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome, classify_outcomes
 from feitian_sim.kernel.measures.columns import blocks
-from feitian_sim.kernel.measures.incident import Segment, Trigger
+from feitian_sim.kernel.measures.incident import Trigger
 from feitian_sim.kernel.measures.metric import Column, Floats
 from feitian_sim.report.data.series import BAND_ERRORS, Series, window_of
-from feitian_sim.runtime.segment_stats import attribute_times_s, measure
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.load_requests import LoadRequests
@@ -52,13 +51,10 @@ def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[Requ
     uniform sample. Each outcome is thinned out by itself, so a rare failure is never lost among successes.
     """
     outcomes = classify_outcomes(requests)
-    trigger_starts_s = sorted(trigger.start_s for trigger in triggers)
     duration_s = requests.tables.duration_s
 
     def locate(rows: Column) -> Series:
-        start_s = requests.start_s[rows]
-        end_s = requests.end_s[rows]
-        return Series(attribute_times_s(start_s, end_s, trigger_starts_s), end_s - start_s)
+        return Series(find_latency_times_s(requests, rows, triggers), requests.end_s[rows] - requests.start_s[rows])
 
     def thin_out(rows: Column, count: int) -> Column:
         return rows if count <= _MAX_DOTS else rows[_select_dots(locate(rows), _scramble(rows), count, duration_s)]
@@ -111,14 +107,7 @@ def trace_percentiles(requests: LoadRequests, windows: Floats, triggers: Sequenc
     if failed or unanswered requests could raise it, or if its bin has too few requests: a p99 needs a hundred. If the
     simulated requests stand for more, the band is their sampling error.
     """
-    starting: list[list[Trigger]] = [[] for _ in windows[1:]]
-    for trigger, window in zip(triggers, window_of(np.array([t.start_s for t in triggers]), windows), strict=True):
-        starting[window].append(trigger)
-    segments = [
-        Segment(start_s=start_s, end_s=end_s, triggers=tuple(own))
-        for (start_s, end_s), own in zip(pairwise(windows.tolist()), starting, strict=True)
-    ]
-    measured = measure(requests, segments, [[index] for index in range(len(segments))])
+    measured = measure_in_bins(requests, windows, triggers)
     shown = {
         index: stats for index, stats in enumerate(measured) if stats and (stats.succeeded or stats.open > stats.errors)
     }
@@ -126,9 +115,8 @@ def trace_percentiles(requests: LoadRequests, windows: Floats, triggers: Sequenc
     is_sampled = requests.simulated is not None and np.sum(requests.simulated) < np.sum(simulated) - 0.5
     row_windows = None
     if is_sampled:
-        trigger_starts_s = sorted(trigger.start_s for trigger in triggers)
-        row_windows = window_of(attribute_times_s(requests.start_s, requests.end_s, trigger_starts_s), windows)
-        simulated = np.bincount(row_windows, requests.simulated, len(segments)).astype(np.float64)
+        row_windows = window_of(find_latency_times_s(requests, slice(None), triggers), windows)
+        simulated = np.bincount(row_windows, requests.simulated, len(measured)).astype(np.float64)
     curves = {}
     for percent, field in _FIELDS.items():
         needed = 100 / (100 - percent) if percent < 100 else 0
@@ -140,7 +128,7 @@ def trace_percentiles(requests: LoadRequests, windows: Floats, triggers: Sequenc
         values_s[-1] = values_s[-2]
         curves[percent] = Series(windows, values_s, is_bound=is_bound)
         if row_windows is not None and percent < 100:
-            low_s, high_s = _estimate_rank_error(requests, row_windows, len(segments), percent / 100)
+            low_s, high_s = _estimate_rank_error(requests, row_windows, len(measured), percent / 100)
             curves[percent] = Series(
                 windows, values_s, np.minimum(low_s, values_s), np.maximum(high_s, values_s), is_bound
             )

@@ -64,7 +64,7 @@ def trace_redundancy(run: Tables) -> RedundancyLevels:
             # A sample may also precede the last repair of the same instant.
             counts[:, np.searchsorted(times_s, restored_s)] = 0
     is_kept = np.ones(len(times_s), dtype=np.bool_)
-    is_kept[1:-1] = np.diff(counts[1:]).any(axis=0)[:-1]
+    is_kept[1:-1] = np.diff(counts[1:, :-1]).any(axis=0)
     return RedundancyLevels(
         times_s[is_kept], {missing: row[is_kept] for missing, row in enumerate(counts) if missing and row.any()}
     )

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -21,7 +21,9 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column, read_columns
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.series import natural_order
-from feitian_sim.runtime.load_requests import LoadRequests
+
+if TYPE_CHECKING:
+    from feitian_sim.runtime.load_requests import LoadRequests
 
 _AGAIN = "run the scenario again"
 #: Separators between the names in the target of a fault or in the subject of an alarm.

@@ -92,7 +92,9 @@ def _has_trouble(run: Tables, kind: str) -> bool:
 
 
 def _list_retries_s(run: Tables, kind: str) -> Floats:
-    return run.column("kuafu.workload_retry", "time_s")[run.column("kuafu.workload_retry", "service") == _service(kind)]
+    is_own = run.column("kuafu.workload_retry", "service") == _service(kind)
+    retries_s: Floats = run.column("kuafu.workload_retry", "time_s")[is_own]
+    return retries_s
 
 
 def _rates(run: Tables, kind: str, windows: Floats) -> dict[str, Floats]:

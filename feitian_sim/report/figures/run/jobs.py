@@ -11,7 +11,6 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import among, peek
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.tables import Column
-from feitian_sim.runtime.decisions import iterate_facts
 
 if TYPE_CHECKING:
     import networkx as nx
@@ -96,22 +95,23 @@ def _end_with_machines(run: Tables, attempts: dict[str, Column]) -> None:
     for down_kind, up_kind in _MACHINE_OUTAGES:
         up_s = run.column(up_kind, "time_s")
         up_machines = run.column(up_kind, "machine")
-        for down in iterate_facts(run, down_kind):
-            back_s = up_s[(up_machines == down.machine) & (up_s >= down.time_s)].min(initial=np.inf)
-            is_hit = (attempts["machine"] == down.machine) & (attempts["started_s"] < back_s)
-            _end_attempts(attempts, is_hit, down.time_s, "machine lost")
+        for machine, down_s in zip(run.column(down_kind, "machine"), run.column(down_kind, "time_s"), strict=True):
+            back_s = up_s[(up_machines == machine) & (up_s >= down_s)].min(initial=np.inf)
+            is_hit = (attempts["machine"] == machine) & (attempts["started_s"] < back_s)
+            _end_attempts(attempts, is_hit, down_s, "machine lost")
 
 
 def _end_with_workers(run: Tables, job: str, attempts: dict[str, Column]) -> None:
     is_own = run.column(_PLANNED, "app") == job
     task_names = dict(zip(run.column(_PLANNED, "number")[is_own], run.column(_PLANNED, "task")[is_own], strict=True))
-    for death in iterate_facts(run, "fuxi.work_interrupted"):
-        if death.app == job:
-            task_number, instance, attempt = map(int, death.piece.split("/"))
+    deaths = (run.column("fuxi.work_interrupted", name) for name in ("app", "piece", "machine", "time_s"))
+    for app, piece, machine, death_s in zip(*deaths, strict=True):
+        if app == job:
+            task_number, instance, attempt = map(int, piece.split("/"))
             is_hit = (attempts["instance"] == instance) & (attempts["attempt"] == attempt)
             is_hit &= attempts["task"] == task_names.get(task_number)
-            is_hit &= (attempts["machine"] == death.machine) & (attempts["started_s"] <= death.time_s)
-            _end_attempts(attempts, is_hit, death.time_s, "worker lost")
+            is_hit &= (attempts["machine"] == machine) & (attempts["started_s"] <= death_s)
+            _end_attempts(attempts, is_hit, death_s, "worker lost")
 
 
 def _end_attempts(attempts: dict[str, Column], is_hit: Column, time_s: float, reason: str) -> None:

@@ -23,6 +23,7 @@ from matplotlib.ticker import Formatter, MaxNLocator, NullFormatter, NullLocator
 from feitian_sim.experiments.answer.summary_rows import REQUESTED_TITLE
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
+from feitian_sim.experiments.sweep.table_rows import name_workload_values
 from feitian_sim.kernel.measures.metric import AtLeast, kind_of, without_kind
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_row
@@ -50,7 +51,6 @@ from feitian_sim.report.figures.drawing.style import (
 from feitian_sim.report.figures.drawing.units import Scale, scale_of
 from feitian_sim.report.figures.study.comparison import PARTIAL_FOOTNOTE, Compared
 from feitian_sim.report.figures.study.scaling import SIZE_KEYS, count_servers, read_cluster
-from feitian_sim.runtime.workload_metrics import FAILED, LATENCY, RATE, REQUESTS, UNANSWERED, format_name
 
 #: An axis is logarithmic when its largest number is at least this multiple of the smallest.
 _DECADES = 50
@@ -63,7 +63,7 @@ _FEW_REQUESTS_FOOTNOTE = f"\N{DAGGER} fewer than {_MIN_P99_REQUESTS} requests in
 #: Two rows are one quantity if they differ by less than this share in every variant.
 _SAME_SHARE = 0.01
 #: The labels of a workload's rows that make no sense outside the table.
-_WORKLOAD_LABELS = {FAILED.id: "failed requests", UNANSWERED.id: "unanswered requests", RATE.id: "throughput (req/s)"}
+_WORKLOAD_LABELS = {"failed": "failed requests", "unanswered": "unanswered requests", "req/s": "throughput (req/s)"}
 #: Intervals can be many times as large as the means. A y axis ends at this multiple of the largest mean.
 _INTERVAL_ROOM = 2.0
 #: The width of a character of a title and of a name, and the height of a line of text, in inches.
@@ -91,6 +91,8 @@ class _Values:
     by_point: Mapping[Point, VariantValue]
     #: The footnotes of the values that rest on less than the others.
     footnotes: Mapping[Point, Sequence[str]]
+    #: The footnotes of all its values. Their signs are in the label, and not beside each value.
+    common_footnotes: Sequence[str]
 
     @property
     def label_with_unit(self) -> str:
@@ -164,11 +166,11 @@ def _read_rows(study: Compared, points: Sequence[Point]) -> tuple[list[VariantRo
 def _choose_rows(study: Compared, points: Sequence[Point], rows: Sequence[VariantRow]) -> list[VariantRow]:
     """Return the rows of the Summary that vary, and then the failures, the rate and the p99 of each workload."""
     by_name = {row.definition.name: row for row in rows if any(row.values)}
-    workloads = [kind_of(name) for name in by_name if without_kind(name) == REQUESTS.id] if len(points) > 1 else []
     of_workloads = []
-    for workload in filter(None, workloads):
-        names = [format_name(metric, workload) for metric in (FAILED, UNANSWERED, RATE)]
-        of_workloads += [by_name[name] for name in (*names, format_name(LATENCY, workload, "p99")) if name in by_name]
+    for name in by_name if len(points) > 1 else ():
+        own = name_workload_values(kind_of(name))
+        if kind_of(name) and name == own.requests:
+            of_workloads += [by_name[each] for each in (own.failed, own.unanswered, own.rate, own.p99) if each in by_name]
     of_summary = [
         row
         for row in rows
@@ -216,17 +218,24 @@ def _collect_values(points: Sequence[Point], rows: Sequence[VariantRow], names: 
     panels = []
     for name in names:
         row = by_name[name]
+        footnotes = [_list_footnotes(row, index, by_name) for index in range(len(points))]
+        of_values = [own for own, value in zip(footnotes, row.values, strict=True) if value]
+        common = [footnote for footnote in of_values[0] if all(footnote in own for own in of_values)]
         panels.append(
             _Values(
                 name=name,
-                label=_format_label(row),
+                label=_format_label(row) + "".join(footnote[0] for footnote in common),
                 scale=scale_of(row.unit, largest[_name_quantity(row)]),
                 by_point={
                     point: value if value.run_count >= MIN_BAND_RUNS else replace(value, interval=None)
                     for point, value in zip(points, row.values, strict=True)
                     if value
                 },
-                footnotes={point: _list_footnotes(row, index, by_name) for index, point in enumerate(points)},
+                footnotes={
+                    point: [footnote for footnote in own if footnote not in common]
+                    for point, own in zip(points, footnotes, strict=True)
+                },
+                common_footnotes=common,
             )
         )
     return panels
@@ -237,8 +246,8 @@ def _list_footnotes(row: VariantRow, index: int, by_name: Mapping[str, VariantRo
     value = row.values[index]
     footnotes = [PARTIAL_FOOTNOTE] if value and value.coverage else []
     workload = kind_of(row.definition.name)
-    if value and workload and row.definition.name == format_name(LATENCY, workload, "p99"):
-        requests = by_name.get(format_name(REQUESTS, workload))
+    if value and workload and row.definition.name == name_workload_values(workload).p99:
+        requests = by_name.get(name_workload_values(workload).requests)
         count = requests.values[index] if requests else None
         if count and count.mean < _MIN_P99_REQUESTS:
             footnotes.append(_FEW_REQUESTS_FOOTNOTE)
@@ -258,7 +267,7 @@ def _format_label(row: VariantRow) -> str:
         return capitalize(row.title)
     if definition.group in (TIMELINE_TITLE, REQUESTED_TITLE):
         return definition.label
-    label = _WORKLOAD_LABELS.get(without_kind(definition.name), definition.label)
+    label = _WORKLOAD_LABELS.get(definition.label, definition.label)
     return f"{definition.group.partition(' (')[0]}: {label}"
 
 
@@ -305,6 +314,8 @@ def _wrap_title(title: str, characters: int) -> str:
 def _add_panel(builder: FigureBuilder, grid: _Grid, values: _Values, x_scale: Scale) -> tuple[Panel, str]:
     """Return the next panel, and the label of its axis of values."""
     panel = builder.panel(values.name, x_scale, values.scale, "")
+    for footnote in values.common_footnotes:
+        builder.mark_footnote(footnote)
     title = grid.titles[values.name]
     panel.fitter.steps.append(TextWrapper(panel.axes.set_title(title, pad=4), panel.axes).fit)
     return panel, "" if title else values.label_with_unit
