@@ -53,7 +53,9 @@ class NuwaOperator:
 
         def again(address: str = "") -> None:
             nonlocal turn
-            turn += 1
+            if not address:
+                # A redirect takes no turn: a stale one could otherwise skip the same server in every round.
+                turn += 1
             other = address or known[turn % len(known)]
             self._endpoint.owner.call_later(self._config.retry, request, other)
 
