@@ -6,7 +6,6 @@ The elected master takes over the record log, reads it, resumes the unfinished q
 from __future__ import annotations
 
 import math
-from collections import deque
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from functools import partial
@@ -20,6 +19,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
+from feitian_sim.runtime.pending_calls import PendingCalls
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.answer_log import StoredAnswer
 from feitian_sim.services.common.record_log import RecordLog
@@ -73,8 +73,7 @@ class OdpsMaster(ElectedServer[Term]):
         self._sim = sim
         self._parts = parts
         process.daemon.export("odps.queries_waiting_count", self._queries_waiting)
-        # The calls of this term, from the oldest one that is not answered.
-        self._calls: deque[IncomingCall] = deque()
+        self._pending_calls = PendingCalls()
         handlers: dict[type, Handler] = {
             m.RunStatement: lambda term, call: term.admit(call),
             m.PollQuery: lambda term, call: term.queries.query(call),
@@ -85,21 +84,13 @@ class OdpsMaster(ElectedServer[Term]):
             self.serve(message_class, partial(self._take, handler), NEEDS[message_class])
 
     def _take(self, handler: Handler, term: Term, call: IncomingCall) -> None:
-        while self._calls and self._calls[0].answered:
-            self._calls.popleft()
-        self._calls.append(call)
+        self._pending_calls.add(call)
         handler(term, call)
 
     def ended(self, term: Term) -> None:
-        """Close the log and fail the pending calls at the end of a term.
-
-        Otherwise, if this process were re-elected, clients would see no change of address and would keep waiting.
-        """
+        """Close the log and fail the pending calls at the end of a term."""
         term.warehouse.log.close()
-        calls, self._calls = self._calls, deque()
-        for call in calls:
-            if not call.answered:
-                call.fail("not the elected master of ODPS any more")
+        self._pending_calls.fail_all("not the elected master of ODPS any more")
 
     def _queries_waiting(self) -> float:
         return math.nan if self.term is None else self.term.queries.waiting

@@ -147,3 +147,23 @@ def test_the_limits_end_a_migration_that_the_largest_throttle_does_not():
     # Two rounds each at 0 % and 20 % to 90 %, then three times the memory at 99 %.
     (moved,) = harness.facts("ecs.migrated")
     assert (moved["rounds"], moved["error"]) == (21, "")
+
+
+def interrupt_term(harness: EcsHarness) -> None:
+    """End the master's term and start another in the same process, as when its Nuwa session is briefly in doubt."""
+    master = next(master for master in harness.cell.masters if master.term is not None)
+    master._was_deposed()
+    master._was_elected()
+
+
+@pytest.mark.slow
+def test_a_user_does_not_wait_for_the_answer_of_a_term_that_has_ended():
+    harness = harness_of(2000, 1000)
+    (name,) = harness.do(harness.user().run("of-test"))
+    start_ns = harness.sim.now
+    harness.sim.call_later(10**9, interrupt_term, harness)
+    harness.do(harness.user().migrate(name))
+    # The migration takes 2 s. The master keeps its address, so only an answer ends the call before its 1,800 s are over.
+    assert harness.sim.now - start_ns < 5 * 10**9
+    harness.run(10)
+    assert harness.guest(name).boot == 1

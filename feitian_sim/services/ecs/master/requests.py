@@ -224,13 +224,15 @@ class InstanceRequests:
         elif kind is not Instance:
             self._disks.describe(call, found)
         elif requested.until:
-            controller.await_state(
-                requested.id,
-                requested.until,
-                lambda: call.reply(m.Described(controller.instances.get(requested.id), requested.until)),
-            )
+            controller.await_state(requested.id, requested.until, partial(self._report_reached, call))
         else:
             call.reply(m.Described(found, controller.state_of(found)))
+
+    def _report_reached(self, call: IncomingCall) -> None:
+        requested: m.Describe = call.message
+        # The end of the term may have failed the call.
+        if not call.answered:
+            call.reply(m.Described(self._controller.instances.get(requested.id), requested.until))
 
 
 def _columns(group: Any) -> tuple[Any, ...]:

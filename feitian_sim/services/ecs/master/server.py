@@ -20,6 +20,7 @@ from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.drain_commands import DrainOrder
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
+from feitian_sim.runtime.pending_calls import PendingCalls
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.answer_log import StoredAnswer
 from feitian_sim.services.common.record_log import Change, RecordLog
@@ -41,6 +42,7 @@ SERVICE = "ecs"
 ELECTION = "/ecs/masters/"
 #: Folder of the record log in Pangu.
 FOLDER = "/ecs/master/"
+_TERM_ENDED = "not the elected master of ECS any more"
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +78,8 @@ class Term:
     requests: InstanceRequests
     #: Serves a user's request through admission control.
     admit: Callable[[IncomingCall], object]
+    #: The calls of users and operators that are being served.
+    pending_calls: PendingCalls
 
 
 class EcsMaster(ElectedServer[Term]):
@@ -121,16 +125,15 @@ class EcsMaster(ElectedServer[Term]):
 
         def serve(call: IncomingCall) -> None:
             if self.term is not term:
-                call.fail("not the elected master of ECS any more")
+                call.fail(_TERM_ENDED)
             elif call.has_expired:
                 # Whatever drop_expired says: the user's next request may have overtaken this one.
                 call.expire()
             else:
-                requests.serve(call)
+                _execute(term, call)
 
-        # Not metered: calls that the end of a term leaves unanswered would count as busy threads for ever.
         admit = admitted(process.endpoint, parts.config.admission, _throttle, "ecs_master")(serve)
-        self.term = term = Term(epoch, controller, requests, admit)
+        self.term = term = Term(epoch, controller, requests, admit, PendingCalls())
         controller.start()
         self.announce()
         parts.on_term_change()
@@ -150,8 +153,9 @@ class EcsMaster(ElectedServer[Term]):
                     self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
 
     def ended(self, term: Term) -> None:
-        """Stop sending commands to hosts, because this leadership term has ended."""
+        """Stop sending commands to hosts and fail the pending calls, because this leadership term has ended."""
         term.controller.end()
+        term.pending_calls.fail_all(_TERM_ENDED)
         self._parts.on_term_change()
 
     def _beat(self, term: Term, call: IncomingCall) -> None:
@@ -165,7 +169,15 @@ class EcsMaster(ElectedServer[Term]):
 
 
 def _serve(term: Term, call: IncomingCall) -> None:
-    (term.requests.serve if m.is_long(call.message) else term.admit)(call)
+    if m.is_long(call.message):
+        _execute(term, call)
+    else:
+        term.admit(call)
+
+
+def _execute(term: Term, call: IncomingCall) -> None:
+    term.pending_calls.add(call)
+    term.requests.serve(call)
 
 
 def _throttle(call: IncomingCall) -> None:
@@ -182,5 +194,11 @@ def _hello(term: Term, call: IncomingCall) -> None:
 
 def _vacate(drain_order: DrainOrder, term: Term, call: IncomingCall) -> None:
     order: m.VacateHost = call.message
+
+    def reply() -> None:
+        if not call.answered:
+            call.reply(m.Done())
+
     if drain_order.admit(call, order.host, term.epoch):
-        term.controller.vacate(order.host, order.is_back, lambda: call.reply(m.Done()))
+        term.pending_calls.add(call)
+        term.controller.vacate(order.host, order.is_back, reply)
