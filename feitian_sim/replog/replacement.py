@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+NO_MAJORITY = "a majority does not answer"
+
 
 def next_members(
     members: tuple[int, ...],
@@ -25,7 +27,7 @@ def next_members(
         return None, ""
     if joining is None and leaving not in members:
         # A deposed leader may not know yet that this member has joined.
-        return None, "" if is_held_by(members) else "a majority does not answer"
+        return None, "" if is_held_by(members) else NO_MAJORITY
     if not has_learned:
         return None, "the newcomer learns the log"
     if joining is None or joining in members:
@@ -33,5 +35,5 @@ def next_members(
     else:
         wanted, waits_for = sorted((*members, joining)), "the newcomer becomes a member"
     if not is_held_by(tuple(wanted)):
-        return None, "a majority does not answer"
+        return None, NO_MAJORITY
     return tuple(wanted), waits_for

@@ -38,7 +38,7 @@ from feitian_sim.paxos import (
     founding_record,
 )
 from feitian_sim.paxos.log_entries import Ballot
-from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, Install, Learn, Resigned
+from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, HeartbeatSeen, Install, Learn, Resigned
 from feitian_sim.replog.catch_up import CatchUpMeter
 from feitian_sim.replog.config import ReplogConfig
 from feitian_sim.replog.durability_trace import TRACED_FACTS, DurabilityTrace
@@ -56,7 +56,7 @@ from feitian_sim.replog.facts import (
 )
 from feitian_sim.replog.group import Group
 from feitian_sim.replog.heartbeat_elision import HeartbeatElision
-from feitian_sim.replog.replacement import next_members
+from feitian_sim.replog.replacement import NO_MAJORITY, next_members
 from feitian_sim.replog.stable_store import StableStore
 from feitian_sim.replog.transport import Transport
 from feitian_sim.replog.vacancy import Vacancy
@@ -116,6 +116,7 @@ class ReplicatedLog:
         "_loading",
         "_network",
         "_newcomer",
+        "_on_newcomer_answer",
         "_owner",
         "_proposals",
         "_sim",
@@ -183,6 +184,8 @@ class ReplicatedLog:
         self._closed_ballot: Ballot | None = None
         # The latest newcomer, and the slot up to which it must know the log before it becomes a member.
         self._newcomer = (-1, 0)
+        # The step of a replacement that waits for the newcomer to answer a heartbeat.
+        self._on_newcomer_answer: Callable[[], object] | None = None
         # The effects that are being executed now.
         self._effects: list[Effect] | None = None
         self._store = StableStore(sim, owner, disk, f"{group.name}/{me}", self._durable, self._synced, nvram=config.nvram)
@@ -383,22 +386,39 @@ class ReplicatedLog:
 
         Return the condition that the replacement is waiting for, or an empty string when it is done.
         """
-        self._count_elided_heartbeats()
         now_ns, replica = self._clock.monotonic_ns, self.replica
+        self._on_newcomer_answer = None
         if joining is not None and self._newcomer[0] != joining:
             self._newcomer = (joining, replica.chosen)
-        members, waits_for = next_members(
+        members, waits_for = self._plan_replacement(leaving, joining)
+        if members is not None:
+            self.change_members(members, noop, noop)
+        elif waits_for and joining is not None and joining not in replica.members:
+            if waits_for == NO_MAJORITY:
+                # The answer counts only for one lease, which may be over when the operator repeats its command.
+                self._on_newcomer_answer = partial(self._admit_newcomer, leaving, joining)
+            self._execute(replica.greet(joining, now_ns))
+        return waits_for
+
+    def _plan_replacement(self, leaving: int | None, joining: int | None) -> tuple[tuple[int, ...] | None, str]:
+        self._count_elided_heartbeats()
+        now_ns, replica = self._clock.monotonic_ns, self.replica
+        return next_members(
             replica.members,
             leaving,
             joining,
             joining is None or replica.known_by(joining) >= self._newcomer[1],
             lambda members: replica.is_held_by(members, now_ns),
         )
+
+    def _admit_newcomer(self, leaving: int | None, joining: int) -> None:
+        """Make the newcomer a member if its answer completes the quorums."""
+        self._on_newcomer_answer = None
+        if not self.is_leader or joining in self.replica.members:
+            return
+        members, _ = self._plan_replacement(leaving, joining)
         if members is not None:
             self.change_members(members, noop, noop)
-        elif waits_for and joining is not None and joining not in replica.members:
-            self._execute(replica.greet(joining, now_ns))
-        return waits_for
 
     def campaign(self) -> None:
         """Start an election now."""
@@ -448,6 +468,8 @@ class ReplicatedLog:
         if leader is not None and leader.elides_for(self) and leader.replica.ballot != self.replica.ballot:
             # This member has promised a higher ballot, and would reject the heartbeats that renew the leader's lease.
             leader._resume_heartbeats()
+        if self._on_newcomer_answer is not None and sender == self._newcomer[0] and type(message) is HeartbeatSeen:
+            self._on_newcomer_answer()
 
     def _durable(self, count: int) -> None:
         held, self._held = self._held, []
