@@ -135,7 +135,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
         (
             (_SMALL, _PAUSE, _PAUSE_TO_29_S, _IMPATIENT),
             latencies,
-            "measure",
+            "measure_in_bins",
             lambda bins: [replace(stats, p99_s=1e-3) if stats and stats.errors else stats for stats in bins],
             "leaves out failed",
         ),

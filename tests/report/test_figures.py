@@ -79,7 +79,7 @@ def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
 
 @pytest.mark.slow
 def test_the_csv_holds_what_the_figure_shows(drawings: dict[str, Drawing]) -> None:
-    drawing = drawings["repair"]
+    drawing = drawings["recovery"]
     shown = [(row["x"], row["y"]) for row in rows(drawing) if row["series"] == "repair"]
     (line,) = (line for axes in drawing.axes for line in axes.lines if line.get_label() == "repair")
     assert [float(x) / 60 for x, _ in shown] == pytest.approx(list(line.get_xdata()))

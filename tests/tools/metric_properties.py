@@ -17,9 +17,11 @@ from typing import Any
 from unittest.mock import patch
 
 import feitian_sim
+from feitian_sim.experiments.answer.loads import list_idle_load_totals, list_load_metrics
+from feitian_sim.experiments.runs.single_run import measure_workloads
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.scenario import build, load
+from feitian_sim.scenario import RunResult, build, load
 from feitian_sim.scenario.metrics import library
 from tests.support.metric_rules import Violation, caused_by, sampling_violations, violations
 from tests.tools.digests import path_of, shipped, short_variant, unreached
@@ -62,7 +64,7 @@ def check(name: str, output: Path, *, resamples: bool = True) -> Checked:
         period_ns = min(scenario.sampling_ns, scenario.duration) * 7 // 19
         resampled = [*settings, f"sample_every={period_ns}ns"]
         other = build(load(path_of(name), resampled)).run()
-        found += sampling_violations(metrics, written.metrics, other.metrics)
+        found += sampling_violations(metrics, written.metrics, _list_values(other))
         if other.digest != written.digest and (
             not scenario.is_batched or _hash_single_copies(name, settings) != _hash_single_copies(name, resampled)
         ):
@@ -74,6 +76,13 @@ def check(name: str, output: Path, *, resamples: bool = True) -> Checked:
     expected, _ = EXPECTED_FAILURES.get(name, ((), ""))
     found = [violation for violation in found if not (violation.metric in expected and "causes no" in violation.problem)]
     return Checked(written.digest, unreached(scenario, fact_kinds), found)
+
+
+def _list_values(result: RunResult) -> dict[str, float]:
+    """Return the values that a results folder would have: also those of the workloads, and the totals that are zero."""
+    _, loads = measure_workloads(result.loaded.scenario, result)
+    zeros = dict.fromkeys([*result.idle_totals, *list_idle_load_totals(loads)], 0.0)
+    return result.metrics | list_load_metrics(loads) | zeros
 
 
 def _hash_single_copies(name: str, settings: list[str]) -> str:

@@ -9,7 +9,6 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from feitian_sim.fuxi.job.metrics import measure_completions, open_jobs, read_submissions
 from feitian_sim.kernel.measures.metric import Floats, Tables
 
 PHASES = ("wait", "start", "read", "shuffle", "compute", "write", "other")
@@ -70,6 +69,11 @@ class JobDurations:
 
 def measure_job_durations(tables: Tables) -> JobDurations:
     """Return the duration of each job that succeeded after the warm-up, and the age of each unfinished job."""
+    # A run without jobs does not import Fuxi.
+    if not tables.count("fuxi.job_sent") and not tables.count("fuxi.app_submitted"):
+        return JobDurations(succeeded_s={}, unfinished_s={})
+    from feitian_sim.fuxi.job.metrics import measure_completions, open_jobs
+
     ages_s = {job: tables.duration_s - submitted_s for job, submitted_s in open_jobs(tables).items()}
     return JobDurations(succeeded_s=measure_completions(tables), unfinished_s=ages_s)
 
@@ -105,6 +109,8 @@ class _JobFacts:
     """The facts about the times of jobs. A *period* is the index of a row of ``fuxi.task_phases``."""
 
     def __init__(self, tables: Tables) -> None:
+        from feitian_sim.fuxi.job.metrics import read_submissions
+
         self._duration_s = tables.duration_s
         self.submitted_s = read_submissions(tables)
         self._placed_s = _find_first_s(tables, "fuxi.master_placed", "app")

@@ -126,7 +126,7 @@ def run_once(
     ran.facts.compact()
     if recorder is not None:
         recorder.finish()
-    timeline, loads = _measure_loads(loaded.scenario, ran)
+    timeline, loads = measure_workloads(loaded.scenario, ran)
     record = RunRecord(
         run=run,
         digest=ran.digest,
@@ -145,7 +145,8 @@ def run_once(
     return Done(record, ran.facts, ran.tables, recorder, loads=loads, timeline=timeline)
 
 
-def _measure_loads(scenario: Scenario, ran: RunResult) -> tuple[Timeline, tuple[LoadResult, ...]]:
+def measure_workloads(scenario: Scenario, ran: RunResult) -> tuple[Timeline, tuple[LoadResult, ...]]:
+    """Return the timeline of a finished run, and the statistics of its loads; both are empty without loads."""
     if not scenario.load:
         return Timeline(), ()
     timeline = build_timeline(ran.tables, scenario.used, scenario.cluster.disk_descriptions)

@@ -96,7 +96,7 @@ def test_the_same_job_masters_time_out_on_a_lost_nuwa_server(has_pangu: bool, tm
 def test_the_batched_model_has_the_metrics_of_jobs_and_resources(tmp_path: Path):
     path = write(tmp_path, [job("j", "5s", DIAMOND)], (3, 4), duration="80s")
     explicit, batched = ({name for name in simulate(path, model).metrics if name.startswith("fuxi.")} for model in MODELS)
-    assert {name.split(".")[1].split("_")[0] for name in explicit ^ batched} == {"decision", "decisions"}
+    assert {name.split(".")[1].split("_")[0] for name in explicit ^ batched} == {"decision", "decisions", "leaderless"}
 
 
 def test_a_job_whose_master_is_lost_gets_another(tmp_path: Path):

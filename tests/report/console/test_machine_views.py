@@ -61,10 +61,11 @@ def test_the_repair_traffic_of_a_code_has_what_was_read(coded: Path):
     assert "Stripes and chunks degraded" in curves
     rates = curves["Repair traffic"].values
     # A piece is written after its six sources have been read, and some are still being read at the end.
-    read, written = rates["read for repairs"].cumsum(), rates["repairs"].cumsum()
-    assert (read >= 6 * written).all()
-    window_s = curves["Repair traffic"].times_s[1]
-    assert written[-1] * window_s >= 0.999 * StoredRun(coded).tables.total("pangu.repair", "size_bytes") > 0
+    widths_s = np.diff(curves["Repair traffic"].times_s, append=StoredRun(coded).duration_s)
+    read_bytes = np.cumsum(rates["read for repairs"] * widths_s)
+    written_bytes = np.cumsum(rates["repairs"] * widths_s)
+    assert (read_bytes >= 6 * written_bytes - 1).all()
+    assert written_bytes[-1] >= 0.999 * StoredRun(coded).tables.total("pangu.repair", "size_bytes") > 0
 
 
 def test_requests_to_a_cpu_have_curves(queue: Path, tmp_path: Path):

@@ -229,7 +229,8 @@ class Backfills:
             copies.running["step"][numbers] = plan.running[: len(numbers)]
             # Rows that could move and need no step have arrived, unless their group lacks a disk.
             is_whole = ((wanted.disks >= 0) & (self._map.disks[wanted.groups] >= 0)).all(axis=1)
-            arrived = _exclude(wanted.rows[wanted.may_move & is_whole], plan.steps["row"])
+            whole_rows = wanted.rows[wanted.may_move & is_whole].astype(np.int32)
+            arrived = _exclude(whole_rows, plan.steps["row"])
             self._misplaced = _exclude(self._misplaced, arrived)
         steps = plan.steps
         is_leaving = ~accepting[table.server_of[steps["old_disk"]]]
