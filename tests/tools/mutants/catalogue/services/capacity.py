@@ -25,6 +25,6 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant("CAP-05", "a read replica stays stopped after the upgrade of its host", "generic", ("RG4",),
            edit(Member.resume, "if self._is_paused:", "if self._is_paused and not self.is_replica:"), _DATABASES),
     Mutant("CAP-06", "a standby must reach the moving end of a busy log before it rejoins", "generic", ("RG4",),
-           edit(Primary._answered, "self._in_sync and link.acked_lsn >= link.catch_up_lsn",
-                "self._in_sync and link.acked_lsn >= self.gate.durable_lsn"), "scenarios/check/busy-databases.yaml"),
+           edit(Primary._answered, "not in self._in_sync and link.acked_lsn >= link.catch_up_lsn",
+                "not in self._in_sync and link.acked_lsn >= self.gate.durable_lsn"), "scenarios/check/busy-databases.yaml"),
 )  # fmt: skip
