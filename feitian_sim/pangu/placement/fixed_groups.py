@@ -12,6 +12,7 @@ All masters share the policy, so substitutes outlast a failover, like the copyse
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from contextlib import suppress
 
@@ -240,6 +241,11 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
         sets, _ = self._list_open(view)
         groups: Ints = sets[usable[sets].all(axis=1)]
         return groups
+
+    def list_shares(self, view: ClusterView) -> tuple[Ints, Floats]:
+        """Return the copysets for new chunks, and the share of the chunks that each gets if all have room."""
+        sets, weights = self._list_open(view)
+        return sets, weights / math.fsum(weights)
 
     def in_order(self, members: Ints) -> Ints:
         """Return a copyset's servers in replica order: the first is the chunk's primary."""

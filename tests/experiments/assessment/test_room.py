@@ -89,12 +89,12 @@ def test_the_cost_is_that_of_the_capacity_at_the_limit(data: str) -> None:
     assert room.usd_per_tb_year * room.capacity_bytes / 1e12 == pytest.approx(room.usd_per_year)
 
 
-@pytest.mark.parametrize(("placement", "level"), [("random", "machine"), ("hdfs", "rack")])
-def test_the_noise_of_weighted_rows_does_not_decide_the_fullest_disk(placement: str, level: str) -> None:
+@pytest.mark.parametrize(("placement", "level", "disks_left"), [("random", "machine", 58), ("hdfs", "rack", 54)])
+def test_the_noise_of_weighted_rows_does_not_decide_the_fullest_disk(placement: str, level: str, disks_left: int) -> None:
     """With 256 rows on a disk, chance alone would fill some server a tenth more than the mean."""
     pangu = {"placement": placement, "dataset": {"fill": "60%"}, "max_pieces": 256 * 60}
     room = find_room(create_design(create_cluster(10, machines=3, capacity_gb=16_000), pangu), level)
-    assert room.usable_bytes == pytest.approx(54 * 16e12 * 0.85 / 3, rel=0.02)
+    assert room.usable_bytes == pytest.approx(disks_left * 16e12 * 0.85 / 3, rel=0.02)
 
 
 def test_placement_groups_hold_equal_bytes_although_their_rows_do_not_divide_evenly() -> None:

@@ -113,20 +113,22 @@ class FillEstimator:
         surplus_rows = (np.arange(len(groups)) < served_count).astype(np.float64) - served_count / len(groups)
         return sum_by_disk(groups, layout.weight * surplus_rows, len(layout.held))
 
+    @cached_property
+    def _placed_noise_bytes(self) -> Floats:
+        """What the rows of the layout put on each disk beyond its real chunks."""
+        placed_bytes = self._layout.used_bytes.astype(np.float64)
+        return placed_bytes - self._remove_noise(placed_bytes, self.is_present)
+
     def _remove_noise(self, used_bytes: Floats, is_working: Mask) -> Floats:
         """Reduce the scatter that chance explains to that of the real chunks. Listed fills are no matter of chance."""
         view = self._layout.view
         exact_bytes = self._layout.used_bytes * self._is_listed
         random_bytes = (used_bytes - exact_bytes) * is_working
-        room_bytes = np.bincount(self._server_of, self.capacity_bytes * is_working, view.count)
-        server_bytes = np.bincount(self._server_of, random_bytes, view.count)
-        servers = np.flatnonzero(room_bytes)
-        domains = (view.rack, view.power_domain, view.zone)
-        traits = np.column_stack([room_bytes, *(np.bincount(domain, room_bytes)[domain] for domain in domains)])
-        kinds = np.unique(traits[servers], axis=0, return_inverse=True)[1].ravel()
-        real_bytes = server_bytes.copy()
-        for kind in range(int(kinds.max(initial=-1)) + 1):
-            real_bytes[servers[kinds == kind]] = self._shrink(server_bytes[servers[kinds == kind]])
+        room_bytes = np.bincount(self._server_of, self.capacity_bytes * is_working, view.count).astype(np.float64)
+        server_bytes = np.bincount(self._server_of, random_bytes, view.count).astype(np.float64)
+        real_bytes = server_bytes
+        if not self._layout.has_real_scatter:
+            real_bytes = self._estimate_server_bytes(server_bytes, room_bytes, is_working)
         if not self._is_listed:
             # A server fills its equal disks equally.
             keys = np.column_stack([self._server_of, self.capacity_bytes * is_working])
@@ -136,6 +138,26 @@ class FillEstimator:
         correction_ratios = (real_bytes - server_bytes) / np.maximum(room_bytes, 1)
         estimate: Floats = exact_bytes + random_bytes + correction_ratios[self._server_of] * self.capacity_bytes
         return np.minimum(estimate, self.capacity_bytes)
+
+    def _estimate_server_bytes(self, server_bytes: Floats, room_bytes: Floats, is_working: Mask) -> Floats:
+        """Return the real bytes of each server, by comparison with those that have as much room in all their domains."""
+        view = self._layout.view
+        servers = np.flatnonzero(room_bytes)
+        domains = (view.rack, view.power_domain, view.zone)
+        traits = np.column_stack([room_bytes, *(np.bincount(domain, room_bytes)[domain] for domain in domains)])
+        kinds = np.unique(traits[servers], axis=0, return_inverse=True)[1].ravel()
+        real_bytes = server_bytes.copy()
+        # A loss leaves some servers with few peers or none, so the mean of a kind has noise too. That of the layout is
+        # known from the peers as placed.
+        known_bytes = np.zeros(view.count)
+        if (is_working != self.is_present).any():
+            known_bytes = np.bincount(self._server_of, self._placed_noise_bytes * is_working, view.count).astype(
+                np.float64
+            )
+        for kind in range(int(kinds.max(initial=-1)) + 1):
+            members = servers[kinds == kind]
+            real_bytes[members] = self._shrink(server_bytes[members]) - math.fsum(known_bytes[members]) / len(members)
+        return real_bytes
 
     def _shrink(self, server_bytes: Floats) -> Floats:
         """Return the real bytes of similar servers, whose rows scatter by chance as balls in bins do."""

@@ -17,18 +17,21 @@ from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import MAX_GROUPS, GroupTable
-from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, fit_to_groups
+from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, ROWS_PER_GROUP, fit_to_groups
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import cut, explain_overfull, preloaded, preloaded_disks, prepare, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
-from feitian_sim.pangu.placement.initial_fill import stated_groups
+from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
+from feitian_sim.pangu.placement.initial_fill import deal_to_groups, stated_groups
 from feitian_sim.pangu.placement.policy import PlacementPolicy
+from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.survey import layout as surveyed_layout
 
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20
+_PLACING_METHODS = ("place", "place_many", "next_server", "chooser", "satisfied", "satisfied_many")
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +48,8 @@ class Layout:
     file_stream: Stream
     #: The real chunks or stripes for which each row stands (:mod:`.weights`). ``files`` and ``chunks`` are real counts.
     weight: int = 1
+    #: Whether weighted rows were dealt to copysets, so that servers differ only as much as with the real chunks.
+    has_real_scatter: bool = False
 
     def file_sizes(self, config: PanguConfig) -> Ints:
         """Draw the sizes of the table's files again, in bytes: int64[files / weight]."""
@@ -136,7 +141,8 @@ def laid_out(
     # The table has its own copy, and the index is about to take gigabytes.
     del lengths
     try:
-        _place(table, datacenter, view.copy(), policy, config, sim.stream("pangu.placement", "dataset"), weight)
+        stream = sim.stream("pangu.placement", "dataset")
+        has_real_scatter = _place(table, datacenter, view.copy(), policy, config, stream, weight)
     except SimulatedError as error:
         needed_pieces = ROWS_PER_DISK * int(view.disks.sum())
         if weight > 1 and config.max_pieces and config.max_pieces < needed_pieces:
@@ -146,7 +152,7 @@ def laid_out(
             ) from error
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
     data_bytes = config.dataset.bytes if config.dataset else 0
-    return Layout(table, view, policy, weight * files, weight * chunks, data_bytes, file_stream, weight)
+    return Layout(table, view, policy, weight * files, weight * chunks, data_bytes, file_stream, weight, has_real_scatter)
 
 
 def _drawn(stream: Stream, config: PanguConfig, weight: int) -> tuple[int, int, Column]:
@@ -189,6 +195,31 @@ def _deal_in_turn(policy: PlacementPolicy, view: ClusterView, sizes: Ints, first
     return disks if (view.used_bytes + added <= view.capacity_bytes).all() else None
 
 
+def _deal_to_copysets(
+    policy: PlacementPolicy, view: ClusterView, sizes: Ints, weight: int, stream: Stream
+) -> Numbers | None:
+    """Return the servers of weighted rows, [rows, width], if a built-in policy has copysets that have room for them.
+
+    One in ``weight`` rows is drawn at random, which scatters the shares as much as chance scatters those of real chunks.
+    """
+    rule = policy.rule
+    if rule is not None and isinstance(policy, PlacementWrapper):
+        policy = policy.inner
+    if not isinstance(policy, FixedGroupsPlacement) or not policy.overridden.isdisjoint(_PLACING_METHODS):
+        return None
+    sets, shares = policy.list_shares(view)
+    if not len(sets) or len(sizes) < ROWS_PER_GROUP * len(sets):
+        return None
+    if rule is not None and not rule.holds(view, sets).all():
+        return None
+    is_drawn = np.arange(len(sizes)) % weight == 0
+    servers = np.empty((len(sizes), sets.shape[1]), dtype=np.int32)
+    servers[is_drawn] = policy.draw_sets(view, view.alive, int(is_drawn.sum()), stream)
+    servers[~is_drawn] = deal_to_groups(sets.astype(np.int32), shares, sizes[~is_drawn])
+    added = np.bincount(servers.ravel(), np.repeat(sizes, servers.shape[1]), view.count)
+    return servers if (view.used_bytes + added <= view.capacity_bytes).all() else None
+
+
 def _place(
     table: GroupTable,
     datacenter: DataCenter,
@@ -197,8 +228,12 @@ def _place(
     config: PanguConfig,
     stream: Stream,
     weight: int,
-) -> None:
-    """Place all chunks or stripes of ``table`` on disks. Raises SimulatedError if there is no room."""
+) -> bool:
+    """Place all rows of ``table`` on disks, and return :attr:`Layout.has_real_scatter`.
+
+    Raises SimulatedError if there is no room.
+    """
+    has_real_scatter = weight > 1
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
     ends = np.concatenate([boundaries(of_server) for of_server in sizes])
@@ -209,7 +244,12 @@ def _place(
         if weight > 1:
             longest = weight * round_up(longest, config.allocation_unit)
         given: Numbers | None
-        if weight > 1 and (disks := _deal_in_turn(policy, view, longest, first)) is not None:
+        on_copysets = _deal_to_copysets(policy, view, longest, weight, stream) if weight > 1 else None
+        has_real_scatter &= on_copysets is not None
+        if on_copysets is not None:
+            servers = on_copysets
+            given = preloaded_disks(policy, view, servers, longest, first)
+        elif weight > 1 and (disks := _deal_in_turn(policy, view, longest, first)) is not None:
             servers = view.disk_list.server[disks].astype(np.int32)
             given = view.disk_list.index[disks]
         else:
@@ -220,3 +260,4 @@ def _place(
         if full >= 0:
             raise SimulatedError(explain_overfull(view, config, view.names[full]))
         view.used_bytes[:] = table.by_server(table.arrays.used_bytes)
+    return has_real_scatter
