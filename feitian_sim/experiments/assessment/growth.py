@@ -9,6 +9,7 @@ from feitian_sim.experiments.assessment.observed import (
     observe,
     observe_to_end,
     reload,
+    reload_steady,
     sharing_layout,
 )
 from feitian_sim.experiments.studies.incidents import (
@@ -64,7 +65,7 @@ def derive_growth(loaded: Loaded) -> Loaded:
 
     A design that would leave the rack empty gets a rebalancer. Raises ScenarioProblems.
     """
-    return reload(
+    return reload_steady(
         loaded,
         *list_run_settings(loaded, _VALUES, unit_count=len(loaded.scenario.cluster.rack_names)),
         *list_time_settings(PROBE_S, samples=2),

@@ -11,15 +11,16 @@ from dataclasses import replace
 
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import RepairOutcome, UnitLoss
-from feitian_sim.experiments.assessment.observed import list_steady_loads, reload
+from feitian_sim.experiments.assessment.observed import reload_steady
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.studies.incidents import MAX_DOUBLINGS, choose_window_s
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
-from feitian_sim.scenario.source.overrides import format_replacement
 
 #: The requests for timing a repair, which needs fewer than a percentile does.
 _MIN_REQUESTS = 10_000
+#: Beside writes, a repair ends about a tenth too early with that few.
+_MIN_REQUESTS_WITH_WRITES = 50_000
 _REQUESTS_PER_CLIENT = 200
 
 
@@ -45,7 +46,9 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
 
 def count_timing_requests(design: Design) -> int:
     """Return the requests to simulate beside a repair whose latencies are not needed."""
-    return min(design.config.request_budget, max(_MIN_REQUESTS, _REQUESTS_PER_CLIENT * _count_closed_clients(design)))
+    has_writes = any(load.kind == "write" for load in simulated_loads(design.loaded.scenario).values())
+    min_count = _MIN_REQUESTS_WITH_WRITES if has_writes else _MIN_REQUESTS
+    return min(design.config.request_budget, max(min_count, _REQUESTS_PER_CLIENT * _count_closed_clients(design)))
 
 
 def _count_closed_clients(design: Design) -> int:
@@ -57,7 +60,7 @@ def _count_closed_clients(design: Design) -> int:
 def _time_beside_requests(design: Design, loss: UnitLoss, name: str) -> tuple[float, bool]:
     """Return the seconds at risk after the loss of the unit of this full name, and whether its repair has ended."""
     design.notify(f"timing the repair of {loss.level.replace('_', ' ')} {loss.unit} beside requests")
-    steady = reload(design.loaded, format_replacement("load", list_steady_loads(design.loaded)), lint=False)
+    steady = reload_steady(design.loaded, lint=False)
     for doublings in range(MAX_DOUBLINGS + 1):
         raise_if_requested()
         window_s = choose_window_s(loss.at_risk_s) * 2**doublings
@@ -65,6 +68,7 @@ def _time_beside_requests(design: Design, loss: UnitLoss, name: str) -> tuple[fl
             design.losses.create_fault(loss.level, name),
             design.losses.balanced_table,
             simulated_loads(steady.scenario),
+            steady_writers=steady.steady_writers,
             request_budget=count_timing_requests(design),
             window_ns=round(window_s * SECOND),
         )

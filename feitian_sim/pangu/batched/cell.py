@@ -297,9 +297,8 @@ class BatchedCell:
         # Written rows follow those of the dataset, which are most of the damage and would all be sorted.
         unknown = unknown[unknown >= groups.min()]
         is_kept = (self.table.arrays.states[groups] & PLACE_BITS >= PLANNED) | np.isin(groups, unknown)
-        chunks, missing = table_loops.delete(self.table.arrays, groups[~is_kept])
+        missing = self.ingest.delete(groups[~is_kept])
         self.scheduler.on_change(groups[~is_kept])
-        self.ingest.chunks -= chunks
         self._reported_missing -= missing
         self._deleted = groups[is_kept]
 

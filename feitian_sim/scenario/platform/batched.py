@@ -7,7 +7,7 @@ failures.
 from __future__ import annotations
 
 import gc
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, replace
 from functools import partial
@@ -213,7 +213,9 @@ class BatchedRuns:
         if self._loads:
             given = self._config, scenario.kuafu, self._loads, find_busy_start_ns(scenario), scenario.duration
             find = partial(find_data_file, base_dir=self._loaded.base_dir, data_dirs=self._loaded.data_dirs)
-            self.requests = Requests(self.datacenter, cell, self.layout, *given, find, self._capacity_check)
+            self.requests = Requests(
+                self.datacenter, cell, self.layout, *given, find, self._capacity_check, self._loaded.steady_writers
+            )
             for time_ns in warmup_ends_ns(scenario):
                 self.requests.histograms.cut(time_ns)
         sim.probes.append(self._capacity_check.sample)
@@ -400,6 +402,7 @@ class BatchedRuns:
         table: GroupTable | None,
         loads: Mapping[str, ReadLoad | WriteLoad],
         *,
+        steady_writers: Collection[str],
         request_budget: int,
         window_ns: int,
     ) -> float | None:
@@ -429,6 +432,7 @@ class BatchedRuns:
                     duration_ns=start_ns + window_ns,
                     find_file=partial(find_data_file, base_dir=loaded.base_dir, data_dirs=loaded.data_dirs),
                     capacity_check=CapacityCheck(datacenter, cell),
+                    steady_writers=steady_writers,
                 )
                 faults.install(sim, datacenter, cell.daemons, [loss])
                 at_risk_s = watch.time_repair(cell, start_ns=start_ns, window_ns=window_ns)

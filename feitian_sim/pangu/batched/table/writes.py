@@ -11,10 +11,12 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel.jit.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
-from feitian_sim.pangu.batched.table import index_loops
+from feitian_sim.pangu.batched.table import index_loops, table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.pieces import data_count, holds_piece, piece_size, round_to_units
+from feitian_sim.pangu.batched.table.row_noise import RowNoise
 from feitian_sim.pangu.batched.table.state import DEAD, Table
+from feitian_sim.pangu.batched.table.write_history import WriteHistory
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import cut, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -27,11 +29,18 @@ from feitian_sim.pangu.recovery.inactive_groups import GroupWrites
 _BLOCK = 1 << 20
 #: Placements from which the share of a server is estimated, and that a batch of degraded writes repeats.
 _SAMPLE = 128
+#: The least full of four servers gets up to this multiple of the mean share of new chunks.
+_MAX_SHARE_RATIO = 4
 
 
 @compiled(lambda _table, _first, servers, *_: 10 * servers.size)
-def _put_in_turn(table: Table, first: int, servers: Numbers, first_disk: Numbers, room_bytes: Ints, turns: Ints) -> int:
-    """Put the pieces from row ``first`` on disks, like ``LocalReplicas.disk_in_turn``. Return a full server or -1."""
+def _put_in_turn(
+    table: Table, first: int, servers: Numbers, first_disk: Numbers, room_bytes: Ints, noise_bytes: Ints, turns: Ints
+) -> int:
+    """Put the pieces from row ``first`` on disks, like ``LocalReplicas.disk_in_turn``. Return a full server or -1.
+
+    ``noise_bytes`` of each disk do not count in the comparison of fills.
+    """
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
             server = servers[row, piece]
@@ -42,7 +51,7 @@ def _put_in_turn(table: Table, first: int, servers: Numbers, first_disk: Numbers
             for disk in range(first_disk[server], first_disk[server + 1]):
                 fits = table.used_bytes[disk] + size_bytes <= room_bytes[disk]
                 if fits and not holds_piece(table, first + row, disk, earlier):
-                    lowest = min(lowest, table.used_bytes[disk] / room_bytes[disk])
+                    lowest = min(lowest, (table.used_bytes[disk] - noise_bytes[disk]) / room_bytes[disk])
             if lowest == np.inf:
                 return int(server)
             while True:
@@ -51,12 +60,22 @@ def _put_in_turn(table: Table, first: int, servers: Numbers, first_disk: Numbers
                 used_bytes = table.used_bytes[disk]
                 if (
                     used_bytes + size_bytes <= room_bytes[disk]
-                    and used_bytes / room_bytes[disk] <= lowest + BALANCED_RATIO
+                    and (used_bytes - noise_bytes[disk]) / room_bytes[disk] <= lowest + BALANCED_RATIO
                     and not holds_piece(table, first + row, disk, earlier)
                 ):
                     break
             index_loops.put_piece(table, first + row, piece, disk, size_bytes)
     return -1
+
+
+def _limit_weight(view: ClusterView, lengths: Column, width: int, weight: float) -> float:
+    """Return by how much to enlarge new groups for the policy: by their weight, unless a server would then seem full."""
+    if weight <= 1 or not len(servers := view.candidates()):
+        return 1.0
+    free_bytes = int((view.capacity_bytes - view.used_bytes)[servers].min())
+    # Servers get unequal shares.
+    max_pieces = 1 + _MAX_SHARE_RATIO * len(lengths) * width / len(servers)
+    return max(1.0, min(weight, free_bytes / (max_pieces * max(1, int(lengths.max())))))
 
 
 class Ingest:
@@ -84,6 +103,10 @@ class Ingest:
         self._on_added = on_added
         self._capacity_bytes = scheduler.copies.room_bytes.copy()
         self._headroom_bytes = compute_headroom(self._capacity_bytes, config.full_at.writes)
+        self._noise = RowNoise(table, self._capacity_bytes)
+        self._history = WriteHistory(view.count, int(table.arrays.lengths[:_SAMPLE].max(initial=0)) or config.chunk_size)
+        # By disk: the deleted files that still count when a server chooses among its disks.
+        self._kept_bytes = np.zeros(len(self._capacity_bytes), dtype=np.int64)
         self._ends = np.zeros(0)
         # By server: the disk whose turn is next, and its use when it last served.
         self._turns = np.arange(view.count)
@@ -96,27 +119,47 @@ class Ingest:
         #: Called with the rows that were stored in such groups.
         self.on_grouped: Callable[[Numbers, GroupWrites], object] = lambda *_: None
 
-    def place(self, sizes: Ints, writer: int | None = None) -> Numbers:
+    def place(self, sizes: Ints, writer: int | None = None, *, weight: float = 1.0) -> Numbers:
         """Store files of ``sizes`` bytes, int64[n], and return the new chunks or stripes: int32[m], consecutive.
 
         Under a code each file has stripes of its own. A group gets fewer pieces where ``pangu.min_pieces`` allows it.
         If the cluster has no room for a group, it and all later ones are left out.
         ``table.arrays`` is a new object afterwards.
 
-        ``writer``: the server on which the client runs, if any.
+        ``writer``: the server on which the client runs, if any. ``weight``: the files for which each one counts when
+        later ones are placed; 0 for a file between two windows (:mod:`.write_history`).
         """
         table = self._table
         k = self._table.scheme.data_count
         first = len(table)
         if len(sizes):
             chunks = cut(np.maximum(sizes, 1), self._config.chunk_size, k).lengths
-            self._store_until_stopped(chunks.reshape(-1, k), writer)
+            self._store_until_stopped(chunks.reshape(-1, k), writer, weight)
         groups = np.arange(first, len(table), dtype=np.int32)
         if len(groups):
             self.chunks += int(np.count_nonzero(table.arrays.lengths[first:]))
             self.groups += len(groups)
             self._on_added(groups)
         return groups
+
+    def delete(self, groups: Numbers) -> int:
+        """Delete written chunks or stripes without a planned or running copy. Return how many pieces they lacked."""
+        arrays = self._table.arrays
+        before_bytes = arrays.used_bytes[:-1].copy()
+        chunks, missing_count = table_loops.delete(arrays, groups)
+        self._noise.written_bytes += arrays.used_bytes[:-1] - before_bytes
+        self.chunks -= chunks
+        return missing_count
+
+    def keep_in_history(self, groups: Numbers) -> None:
+        """Let written chunks or stripes that are about to be deleted steer later writes as if they had stayed."""
+        table = self._table
+        disks = table.arrays.disks[groups].ravel().astype(np.int64)
+        kept_bytes = np.bincount(disks, table.measure_pieces(groups).ravel(), len(table.arrays.held)).astype(np.int64)
+        # The last entry is for pieces that are gone.
+        kept_bytes[-1] = 0
+        self._kept_bytes += kept_bytes[:-1]
+        self._history.add(table.by_server(kept_bytes).astype(np.float64))
 
     def estimate_shares(self, silent: Ints) -> Floats:
         """Return the share of new chunks that each ``silent`` server gets from a master that takes it to be alive."""
@@ -186,15 +229,19 @@ class Ingest:
         room_bytes = self._capacity_bytes - self._headroom_bytes - table.used_bytes[:-1]
         return max(0, int(room_bytes[is_working].min()) // self._config.chunk_size) if is_working.any() else np.inf
 
-    def _store_until_stopped(self, lengths: Column, writer: int | None) -> None:
+    def _store_until_stopped(self, lengths: Column, writer: int | None, weight: float) -> None:
         while count := int(min(len(lengths), self.count_unstopped())):
             first = len(self._table)
-            self._store(lengths[:count], writer)
+            before_bytes = self._table.arrays.used_bytes.copy()
+            self._store(lengths[:count], writer, weight)
+            added_bytes = self._table.arrays.used_bytes - before_bytes
+            self._noise.written_bytes += added_bytes[:-1]
+            self._history.add((weight - 1) * self._table.by_server(added_bytes).astype(np.float64))
             if len(self._table) < first + count:
                 return
             lengths = lengths[count:]
 
-    def _store(self, lengths: Column, writer: int | None) -> None:
+    def _store(self, lengths: Column, writer: int | None, weight: float) -> None:
         table = self._table
         copies = self._scheduler.copies
         if not len(self._ends):
@@ -210,6 +257,18 @@ class Ingest:
         # A server's free bytes may be scattered over its disks in parts that are too small.
         free_bytes = np.r_[room_bytes - table.arrays.used_bytes[:-1], 0]
         view.accepting &= np.maximum.reduceat(free_bytes, table.first_disk[:-1]) >= lengths.max(axis=1).min()
+        is_working = (copies.room_bytes > 0) & view.alive[table.arrays.server_of[:-1]]
+        server_noise_bytes, disk_noise_bytes = self._noise.estimate_bytes(is_working)
+        disk_noise_bytes -= self._kept_bytes
+        view.used_bytes[:] -= server_noise_bytes
+        offset_bytes = -server_noise_bytes
+        if weight:
+            written_bytes = table.by_server(np.r_[self._noise.written_bytes, 0])
+            self._history.follow_copies((view.used_bytes - written_bytes).astype(np.float64), view.alive, weight)
+            history_bytes = self._history.estimate_excess_bytes(view, weight, int(lengths.max()))
+            view.used_bytes[:] += history_bytes
+            offset_bytes += history_bytes
+        size_factor = _limit_weight(view, lengths, table.scheme.width, weight)
         self._last_used_bytes[view.alive] = view.used_bytes[view.alive]
         if self._store_in_groups(lengths, room_bytes):
             return
@@ -224,8 +283,9 @@ class Ingest:
             if not width:
                 break
             max_width = width
+            counted_bytes = (longest * size_factor).astype(np.int64)
             try:
-                servers = np.ascontiguousarray(self._draw_servers(view, width, longest, writer), dtype=np.int32)
+                servers = np.ascontiguousarray(self._draw_servers(view, width, counted_bytes, writer), dtype=np.int32)
             except PlacementImpossible:
                 step = len(longest) // 2
                 continue
@@ -238,11 +298,13 @@ class Ingest:
                     table.arrays, first, servers, given, table.first_disk, self._ends, room_bytes, dealt
                 )
             else:
-                full = _put_in_turn(table.arrays, first, servers, table.first_disk, room_bytes, self._turns)
+                full = _put_in_turn(
+                    table.arrays, first, servers, table.first_disk, room_bytes, disk_noise_bytes, self._turns
+                )
             if full >= 0:
                 table.drop_unplaced(first, width)
                 # A policy that ignores ``accepting`` would choose the same server for ever.
                 step = step if view.accepting[full] else step // 2
                 view.accepting[full] = False
             lengths = lengths[len(table) - first :]
-            view.used_bytes[:] = table.by_server(table.arrays.used_bytes)
+            view.used_bytes[:] = table.by_server(table.arrays.used_bytes) + offset_bytes
