@@ -67,6 +67,7 @@ def trial_of(text: str) -> Trial:
         ("rebuilds-in-lockstep", "weighted-rows"),
         ("lookups-at-a-cold-start", "batched-model"),
         ("rate-after-a-long-start", "healthy-start"),
+        ("median-behind-a-backlog", "request-windows"),
     ],
 )
 def test_a_finding_stays_fixed(name, oracle):

@@ -130,8 +130,10 @@ class Run:
         if quantity in LATENCY_IN_REPAIR:
             return find_shortfall(shortfalls, f"pangu.repair_{op}_latency_s.{quantity.split()[0]}") is not None
         if is_of_load:
-            lacks_tail = is_tail_withheld(shortfalls, op) or self.result.tables.count("run.shortened_backlog") > 0
-            return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and lacks_tail)
+            # The run reports all latencies behind such a backlog as lower bounds.
+            if quantity in ("p50", "p99") and self.result.tables.count("run.shortened_backlog"):
+                return True
+            return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and is_tail_withheld(shortfalls, op))
         return find_shortfall(shortfalls, _COPY_DURATIONS.get(name, name)) is not None
 
     def _measure_repair(self) -> Iterator[tuple[tuple[str, str], float]]:
