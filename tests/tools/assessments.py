@@ -8,6 +8,10 @@
   size is within 10 % of the exact expected loss.
 - A switch to the same design moves nothing, and one more replica writes at least itself.
 - A column without clients takes under 8 CPU s for replicas, and 15 s for codes.
+
+With ``--plain-runs``, it compares the tables of small clusters under load with runs that take no shortcut. Capacities
+agree within 2 %, repair times and throughput within 15 %, and p99 within a factor of 1.5. At most a tenth of the values
+are withheld, and no best mark contradicts the runs.
 """
 
 from __future__ import annotations
@@ -37,6 +41,7 @@ from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.source.overrides import format_replacement
 from tests.tools.assessment_risks import measure_risks
+from tests.tools.assessment_runs import compare_with_runs
 from tests.tools.campaign import Record, create_parser, print_cases, run_campaign, sum_cpu_minutes
 
 SECTIONS = (Section.SURVIVAL, Section.INCIDENTS, Section.ROOM, Section.YEARLY, Section.OUTAGE)
@@ -44,6 +49,7 @@ _POLICIES = ("pangu", "hdfs", "copyset", "crush", "random", "available-space")
 _GB = 10**9
 #: A repair of hours has millions of requests, of which a run simulates about so many, in windows.
 _REQUEST_BUDGET = 100_000
+_MAX_WITHHELD_RATIO = 0.1
 
 
 @dataclass(frozen=True)
@@ -268,19 +274,42 @@ def _run_case(seed: int, number: int) -> Record:
     }
 
 
+def _run_plain_case(seed: int, number: int) -> Record:
+    with TemporaryDirectory() as folder:
+        agreement = compare_with_runs(seed, number, Path(folder))
+    comparisons = agreement.comparisons
+    wrong = [each.quantity for each in comparisons if each.is_miss] + ["best mark"] * bool(agreement.wrong_marks)
+    marks = [f"WRONG best mark: {row}" for row in agreement.wrong_marks]
+    return {
+        "cause": ", ".join(dict.fromkeys(wrong)),
+        "detail": "\n  ".join([agreement.scenario, *map(str, comparisons), *marks]),
+        "values": [(each.quantity, each.ratio) for each in comparisons if each.value is not None],
+        "withheld_count": sum(each.value is None for each in comparisons),
+    }
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Check the designs, and print the range of each check. Return 1 if any fails."""
-    options = create_parser("assessments", __doc__, default_count=24).parse_args(arguments)
-    records = run_campaign(options, partial(_run_case, options.seed))
+    parser = create_parser("assessments", __doc__, default_count=24)
+    parser.add_argument("--plain-runs", action="store_true", help="compare tables under load with runs without shortcuts")
+    options = parser.parse_args(arguments)
+    if options.plain_runs:
+        records = run_campaign(options, partial(_run_plain_case, options.seed), selection=["plain-runs"])
+    else:
+        records = run_campaign(options, partial(_run_case, options.seed))
     print_cases(records, verbose=options.verbose)
     values: dict[str, list[float]] = {}
     for name, value in (pair for record in records for pair in record.get("values", ())):
         values.setdefault(name, []).append(value)
     for name, measured in values.items():
         print(f"{name}: {len(measured)} values from {min(measured):.3g} to {max(measured):.3g}")
+    withheld_count = sum(record.get("withheld_count", 0) for record in records)
+    value_count = withheld_count + sum(map(len, values.values()))
+    if options.plain_runs:
+        print(f"{withheld_count} of {value_count} values are withheld")
     failed_count = sum(bool(record["cause"]) for record in records)
     print(f"{failed_count} of {len(records)} designs fail; {sum_cpu_minutes(records):.1f} CPU minutes")
-    return int(failed_count > 0)
+    return int(failed_count > 0 or withheld_count > _MAX_WITHHELD_RATIO * value_count)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,114 @@
+"""The table of designs agrees with runs that take none of its shortcuts."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from feitian_sim.experiments.assessment.assess import assess
+from feitian_sim.experiments.assessment.assumptions import describe_assumptions
+from feitian_sim.experiments.assessment.design import Design
+from feitian_sim.experiments.assessment.model import Section
+from feitian_sim.experiments.assessment.observed import observe, reload_steady
+from feitian_sim.scenario import Loaded, load
+from tests.support.layouts import find_room
+from tests.tools.assessment_runs import compare_with_runs
+
+pytestmark = pytest.mark.slow
+
+_WRITERS = {"kind": "write", "name": "w", "file_size": "8MB", "clients": 24}
+_MINUTE = ("warmup=30s", "duration=90s")
+
+
+def load_scenario(folder: Path, cluster: dict[str, Any], pangu: dict[str, Any], *loads: dict[str, Any]) -> Loaded:
+    path = folder / "scenario.yaml"
+    scenario = {"name": "test", "duration": "2m", "cluster": cluster, "pangu": {"model": "batched"} | pangu}
+    path.write_text(json.dumps(scenario | {"load": loads}))
+    return load(path, lint=False)
+
+
+def load_writers(folder: Path, **keys: Any) -> Loaded:
+    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "4TB"}}}
+    return load_scenario(
+        folder, cluster, {"dataset": {"bytes": "16TB"}, "heartbeat": {"timeout": "10s"}}, _WRITERS | keys
+    )
+
+
+def measure_write_rate(loaded: Loaded, *settings: str) -> float:
+    return observe(loaded, 0, [*_MINUTE, *settings]).record.metrics["pangu.write_bytes_per_s"]
+
+
+@pytest.mark.parametrize(("seed", "number"), [(1, 4), (2, 0), (2, 1), (2, 6)])
+def test_a_random_cluster_agrees_with_plain_runs(tmp_path: Path, seed: int, number: int) -> None:
+    agreement = compare_with_runs(seed, number, tmp_path)
+    assert [str(each) for each in agreement.comparisons if each.value is None or each.is_miss] == []
+    assert agreement.wrong_marks == []
+
+
+def test_writers_get_the_throughput_and_the_repair_time_of_a_run(tmp_path: Path) -> None:
+    """The explicit model serves 72.8 requests a second. An unsampled run repairs a fiftieth of the data in 11.2 min."""
+    loaded = load_writers(tmp_path)
+    sections = [Section.INCIDENTS, Section.CLIENTS]
+    assessment = assess(Design(loaded), describe_assumptions(loaded, "rack"), sections, ["rack"])
+    assert assessment.clients.throughput_before_per_s == pytest.approx(72.8, rel=0.05)
+    assert assessment.clients.p99_before_s["write"] == pytest.approx(0.7, rel=0.2)
+    assert max(loss.at_risk_s for loss in assessment.incidents["rack"]) == pytest.approx(50 * 11.2 * 60, rel=0.1)
+
+
+def test_heavy_rows_do_not_send_writes_to_a_few_servers(tmp_path: Path) -> None:
+    loaded = load_writers(tmp_path, overwrite_after=256)
+    unweighted = measure_write_rate(loaded, "pangu.dataset.bytes=1TB")
+    assert measure_write_rate(loaded, "pangu.max_pieces=12000") == pytest.approx(unweighted, rel=0.1)
+
+
+def test_heavy_rows_do_not_send_writes_to_a_few_disks_of_a_server(tmp_path: Path) -> None:
+    """The last chunk of each file is short, so equally many rows leave the disks of a server unequally full."""
+    cluster = {"racks": 4, "machines_per_rack": 1, "machine": {"disks": 6, "disk": {"capacity": "16TB"}}}
+    pangu = {"placement": "rack-spread", "dataset": {"fill": "70%", "file_size": "70MB"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, _WRITERS | {"overwrite_after": 256})
+    unweighted = measure_write_rate(loaded, "pangu.dataset.fill=1%")
+    assert measure_write_rate(loaded, "pangu.max_pieces=6144") == pytest.approx(unweighted, rel=0.1)
+
+
+@pytest.mark.parametrize("budget", [5_000, 1_000_000])
+def test_the_few_small_files_of_a_steady_load_spread_as_all_its_files_would(tmp_path: Path, budget: int) -> None:
+    """Servers differ by a few chunks, which 256 files of 256 kB cannot level."""
+    cluster = {"racks": 6, "machines_per_rack": 2, "machine": {"disks": 1}}
+    loaded = load_scenario(tmp_path, cluster, {"dataset": {"bytes": "100GB"}}, _WRITERS | {"file_size": "256kB"})
+    steady_rate = measure_write_rate(reload_steady(loaded, lint=False), f"pangu.request_budget={budget}")
+    assert steady_rate == pytest.approx(measure_write_rate(loaded), rel=0.1)
+
+
+def test_windows_keep_the_crowding_of_writes_during_a_repair(tmp_path: Path) -> None:
+    """Writes go to the servers whose next copy has not arrived. With all requests, the repair takes 820 to 880 s."""
+    kinds = [{"name": "old", "racks": 10}, {"name": "new", "racks": 2, "machine": {"disks": 2}}]
+    machine = {"disks": 1, "disk": {"preset": "hdd-2tb", "capacity": "384GB"}}
+    cluster = {"racks": 12, "machines_per_rack": 1, "machine": machine, "machines": kinds}
+    pangu = {"replicas": 2, "chunk_size": "64MB", "dataset": {"fill": "25%"}, "heartbeat": {"timeout": "10s"}}
+    reads = {"kind": "read", "read_size": "2MB", "arrival": {"kind": "poisson", "rate": "89/s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, reads, _WRITERS | {"file_size": "2MB", "clients": 4})
+    loss = "faults=[{kind: machine-loss, at: 60s, target: {rack: r10, mode: all}}]"
+    done = observe(loaded, 0, [loss, "duration=30min", "baseline=false", "pangu.request_budget=10000"])
+    assert done.record.metrics["pangu.time_at_risk_s"] == pytest.approx(850, rel=0.15)
+
+
+def test_the_reserve_for_one_of_100_racks_is_one_percent(tmp_path: Path) -> None:
+    """A machine adds only half as much to each other disk, although its rack mate is then a server without peers."""
+    cluster = {"racks": 100, "machines_per_rack": 2, "machine": {"disks": 3, "disk": {"capacity": "16TB"}}}
+    room = find_room(load_scenario(tmp_path, cluster, {"placement": "rack-spread", "dataset": {"fill": "70%"}}), "rack")
+    assert room.usable_bytes / room.capacity_bytes == pytest.approx(0.99, abs=0.003)
+    assert room.limited_by.level == "rack"
+
+
+@pytest.mark.parametrize("placement", [{"placement": "tiered"}, {"placement": "copyset", "spread": {"rack": 1}}])
+def test_the_rows_of_copysets_give_the_reserve_of_single_chunks(tmp_path: Path, placement: dict[str, Any]) -> None:
+    """The few substitutes of a lost server have no peers, by which their noise could be judged."""
+    cluster = {"racks": 11, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "4TB"}}}
+    pangu = {"dataset": {"fill": "40%"}} | placement
+    coarse, fine = (
+        find_room(load_scenario(tmp_path, cluster, pangu | {"max_pieces": pieces}), "rack") for pieces in (5_000, 10**7)
+    )
+    assert coarse.usable_bytes == pytest.approx(fine.usable_bytes, rel=0.015)
