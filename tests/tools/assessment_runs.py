@@ -260,7 +260,9 @@ def _compare_clients(policy: str, design: Design, assessment: Assessment, random
     loads = simulated_loads(design.loaded.scenario).values()
     losses = {loss.unit: loss for loss in assessment.incidents[clients.level]}
     typical = max(losses.values(), key=lambda loss: loss.weight)
-    phases = [("before", "", None, 2.0 * START_S, clients.p99_before_s, clients.throughput_before_per_s)]
+    phases: list[tuple[str, str, str | None, float, dict[str, float], float | None]] = [
+        ("before", "", None, 2.0 * START_S, clients.p99_before_s, clients.throughput_before_per_s)
+    ]
     if all(loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) for loss in losses.values()):
         others = [unit for unit in design.losses.units[clients.level].names if unit != clients.unit]
         others = [unit for unit in others if unit not in losses] or others

@@ -146,8 +146,9 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     assert "raise pangu.max_pieces" in found_text(data.expectations[0])
     figures = gallery(data)
     assert "withheld" in figures.omitted["redundancy"]
-    shown = {name for row in figures.drawings[0].rows for name in row[:2]}
-    assert shown & {"states", "redundancy", "repair", "Pangu: repair"} == {"states"}
+    assert "recovery" in figures.omitted
+    shown = {name for drawing in figures.drawings for row in drawing.rows for name in row[:2]}
+    assert not shown & {"redundancy", "repair", "Pangu: repair"}
 
 
 @pytest.mark.slow
