@@ -113,8 +113,14 @@ def list_called_systems(scenario: Scenario, run: Tables) -> tuple[str, ...]:
         if kind in needs:
             called += needs[kind][:1]
         else:
-            called += [system.name for system in scenario.used if run.count(f"{system.name}.operation", load=name)]
+            called += [system.name for system in scenario.used if _has_operations_of_load(run, system.name, name)]
     return tuple(dict.fromkeys(called))
+
+
+def _has_operations_of_load(run: Tables, system: str, load: str) -> bool:
+    """Return whether a system has recorded requests of this workload. Nuwa's operations do not name their workload."""
+    kind = f"{system}.operation"
+    return "load" in run.columns(kind) and run.count(kind, load=load) > 0
 
 
 def list_load_metrics(loads: Sequence[LoadResult]) -> dict[str, float]:
