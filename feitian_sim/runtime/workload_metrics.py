@@ -52,7 +52,8 @@ UNANSWERED = _declare(
     "Requests of one workload that were open at the end of the run, and had lasted longer than a second and than every "
     f"successful request. {_SCOPE} workloads.unanswered_count[readers].",
     label="unanswered workload requests",
-    category="failure",
+    # Not a failure: a long job of a healthy cluster can outlast the run.
+    category="total",
     better="lower",
 )
 RATE = _declare(

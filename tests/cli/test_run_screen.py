@@ -206,7 +206,7 @@ faults: [{kind: machine-crash, at: 8s, target: {leader: nuwa.server}}]
 """,
     ).segments
     # The machine also runs the leader of the authority.
-    assert segments.in_force.tolist()[:2] == ["no active fault", "r0/m0 crash; affected: Zhongkui, Nuwa"]
+    assert segments.in_force.tolist()[:2] == ["no active fault", "Nuwa leader crashes; affected: Zhongkui, Nuwa"]
     assert segments.p99_s[0] < 0.2
     assert segments.p99_s[1] > 2
 

@@ -29,7 +29,6 @@ from tests.tools.digests import path_of, shipped, short_variant, unreached
 #: Scenarios that cause failures in a way that cannot be derived from their settings: the metrics, and the reason.
 EXPECTED_FAILURES = {
     "fuxi/own-program": (("fuxi.attempts_failed_count",), "its own program fails some attempts to show retries"),
-    "kuafu/flow-control": (("workloads.unanswered_count[flood]",), "the flood is more than its server can answer"),
 }
 
 
