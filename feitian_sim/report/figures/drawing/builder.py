@@ -289,7 +289,7 @@ class Panel:
         self.lines.append(TimeLine(label=label, series=series, style=series_style, steps=False, is_dots=True))
         self.builder.note(self, name, series)
 
-    def rename(self, label: str, shown: str) -> None:
+    def relabel(self, label: str, shown: str) -> None:
         """Give a line another label in the legend. It keeps its name in the CSV file."""
         self.entries = {shown if old == label else old: artist for old, artist in self.entries.items()}
         self.lines = [replace(line, label=shown) if line.label == label else line for line in self.lines]

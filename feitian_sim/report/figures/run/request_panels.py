@@ -90,6 +90,6 @@ def add_failure_rates(builder: FigureBuilder, variants: Variants) -> None:
     for panel in builder.panels:
         if panel.name in run.failure_rates and panel.y_scale.unit == REQUESTS_PER_S.unit:
             failures = run.failure_rates[panel.name]
-            panel.rename(panel.lines[0].label, "succeeded")
+            panel.relabel(panel.lines[0].label, "succeeded")
             panel.line("failed", failures, SeriesStyle(VERMILLION), steps=True, front=2)
             panel.axes.set_ylim(top=max(panel.axes.get_ylim()[1], 1.05 * failures.largest))
