@@ -50,6 +50,8 @@ Overlays = dict[str, dict[str, tuple[Series, str]]]
 _TOLERANCE = 0.15
 #: A disk counts a request of up to this size at one instant, while its bytes take time to reach the client.
 _PIECE_BYTES = 1280 << 10
+#: A rate has at most about this many bins.
+_FINEST_BINS = 120
 _EPSILON_S = 1e-6
 #: The facts that end requests, each with the errors that are certainly failures (None: all of them).
 _REQUESTS = (
@@ -161,7 +163,8 @@ def _count_edge_bytes(requests: pd.DataFrame | None, start_s: float, end_s: floa
     """Return the bytes that disk and client may count on different sides of an interval's edges.
 
     That is one piece of each request that crosses an edge and ends soon after it. Where only windows were
-    simulated, a request stands for many and counts whole.
+    simulated, a request stands for many and counts whole. So does a request that is briefer than the finest bin,
+    because the figure counts it with its answer.
     """
     if requests is None or requests.empty:
         return 0.0
@@ -180,7 +183,8 @@ def _count_edge_bytes(requests: pd.DataFrame | None, start_s: float, end_s: floa
             )
         else:
             crosses = (until_s >= edge_s) & (until_s - latency_s < edge_s) & (until_s < edge_s + end_s - start_s)
-            total += np.sum(np.minimum(sizes[crosses], _PIECE_BYTES))
+            is_brief = latency_s < until_s.max() / _FINEST_BINS
+            total += np.sum(np.where(is_brief, sizes, np.minimum(sizes, _PIECE_BYTES))[crosses])
     return total
 
 
