@@ -25,7 +25,7 @@ from feitian_sim.pangu.batched.copies.shares import (
     serve_link,
     stretch_leg,
 )
-from feitian_sim.pangu.batched.copies.stalls import compute_stretch, estimate_message_wait_ns
+from feitian_sim.pangu.batched.copies.stalls import compute_fair_ns, compute_stretch, estimate_message_wait_ns
 from feitian_sim.pangu.batched.copies.state import (
     DISK_LINK,
     DOWN,
@@ -319,6 +319,23 @@ def _compute_write_ns(copies: Copies, copy: Copy, rounds: float) -> int:
     return write_ns
 
 
+def _add_write_waits(copies: Copies, copy: Copy, first_write_leg: int, pause_ns: float) -> None:
+    """Lengthen ``write_ns`` of a weighted rebuild by its waits for clients and other copies on the target's disk.
+
+    Each real write follows its reads, so these waits add to the time of the row. ``pause_ns``: the rest of that time.
+    """
+    for number in range(first_write_leg, get_first_leg(copies, copy) + copy.leg_count):
+        leg = copies.legs[number]
+        shared_ns = compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
+        shared_ns = min(float(STALLED_NS), max(float(leg.alone_ns), shared_ns))
+        # Most rivals are reads, which their stalls keep on the disk for longer.
+        write_ns = _interleave(shared_ns, leg.alone_ns, pause_ns / copy.stretch)
+        own_commit_ns = copy.commit_ns if leg.commit_seeks else 0
+        copy.write_ns = max(copy.write_ns, write_ns - own_commit_ns)
+    # The sources are idle while it decodes and writes.
+    copies.progress.transfer_ratio = copy.shared_ns / (pause_ns + copy.write_ns)
+
+
 # Messages
 
 
@@ -490,11 +507,15 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
         _apply_stalls(copies, copy)
         if copy.gatherer != table.server_of[copy.target_disk]:
             _add_forwarding(table, copies, copy)
+    pause_ns = copy.shared_ns + copy.decode_ns + copy.rounds * copy.dispatch_ns
+    first_write_leg = get_first_leg(copies, copy) + copy.leg_count
     for kind in range(WRITE, HEAD + 1 if copy.phase == STREAMING else WRITE):
         link = int(copies.disk_links[copy.target_disk, kind])
         _cross(copies, copy, link, copy.written_bytes // copy.weight, DISK_LINK)
     if not copy.needs_decoding:
         _apply_stalls(copies, copy)
+    elif copy.phase == STREAMING:
+        _add_write_waits(copies, copy, first_write_leg, pause_ns)
 
 
 def start_write(table: Table, copies: Copies, copy: Copy) -> None:
