@@ -28,6 +28,7 @@ from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.experiments.studies.incidents import AT_RISK, START_S, create_loss, is_unfinished
 from feitian_sim.kernel.measures.incident import Effect
 from feitian_sim.pangu.batched.shortfalls import count_fill_pieces
+from feitian_sim.pangu.batched.table.weights import multiply_pieces
 from feitian_sim.report.model import Mark
 from feitian_sim.report.sections.design_marks import mark_row
 from feitian_sim.runtime.segment_stats import measure
@@ -53,14 +54,20 @@ _MIXES = (
 )
 #: The lowest and the highest ratio of the table's value to that of the runs.
 _TOLERANCES = {"capacity": (0.98, 1.02), "repair time": (0.85, 1.15), "throughput": (0.85, 1.15), "p99": (1 / 1.5, 1.5)}
-_SEEDS = 3
+#: A further seed falls outside the range of n others with a probability of 2 / (n + 1).
+_SEEDS = 6
 _MB = 10**6
-_CHUNK_BYTES = 64 * _MB
-#: The table of times and clients has so many rows on each server, and each row stands for so many chunks.
+#: The table of times and clients has so many rows on each server, which is a fifteenth of the default, and each row
+#: stands for so many chunks. As by default, two replicas get a multiple of these rows.
 _ROWS_PER_SERVER = 300
 _WEIGHT = 5
-#: The repair of a code reads four times as much, and a plain run of it costs that much more.
-_WEIGHT_OF_CODES = 2
+#: The bytes of a chunk, and the chunks on a server. A plain run costs in proportion to the time of its repair, and a
+#: code reads four times the bytes that it rebuilds.
+_CHUNKS = {
+    "replicas-3": (64 * _MB, _ROWS_PER_SERVER * _WEIGHT),
+    "replicas-2": (16 * _MB, 4 * _ROWS_PER_SERVER * _WEIGHT),
+    "rs-4-2": (16 * _MB, _ROWS_PER_SERVER * _WEIGHT),
+}
 _FILL_RATIO = 0.25
 _REQUEST_BUDGET = 10_000
 #: The seconds of an access, and the bytes in a second. They only size the workloads.
@@ -133,17 +140,19 @@ def _draw_scenario(random: Random, mix: Sequence[tuple[str, bool]]) -> dict[str,
     machines_per_rack = random.choice([1, 1, 2])
     disks = random.randint(1, 2)
     preset = random.choice(["hdd-2tb", "hdd-2tb", "ssd-1tb"])
-    weight = _WEIGHT_OF_CODES if is_code else _WEIGHT
-    capacity_bytes = round(_ROWS_PER_SERVER * weight * _CHUNK_BYTES / _FILL_RATIO / disks)
+    larger_part = random.choice(["disks", "disk"]) if random.random() < 0.4 else None
+    redundancy = "rs-4-2" if is_code else random.choice(["replicas-3", "replicas-3", "replicas-2"])
+    chunk_bytes, chunk_count = _CHUNKS[redundancy]
+    capacity_bytes = round(chunk_count * chunk_bytes / _FILL_RATIO / disks)
     machine = {"disks": disks, "disk": {"preset": preset, "capacity": f"{capacity_bytes}B"}}
     cluster: dict[str, Any] = {"racks": racks, "machines_per_rack": machines_per_rack, "machine": machine}
-    if random.random() < 0.4:
-        larger = random.choice([{"disks": disks + 1}, {"disk": {"capacity": f"{capacity_bytes * 3 // 2}B"}}])
+    if larger_part is not None:
+        larger = {"disks": disks + 1} if larger_part == "disks" else {"disk": {"capacity": f"{capacity_bytes * 3 // 2}B"}}
         cluster["machines"] = [{"name": "old", "racks": racks - 2}, {"name": "new", "racks": 2, "machine": larger}]
     pangu: dict[str, Any] = {
         "model": "batched",
-        "redundancy": "rs-4-2" if is_code else random.choice(["replicas-3", "replicas-3", "replicas-2"]),
-        "chunk_size": f"{_CHUNK_BYTES}B",
+        "redundancy": redundancy,
+        "chunk_size": f"{chunk_bytes}B",
         "dataset": {"fill": f"{100 * _FILL_RATIO}%"},
         "heartbeat": {"timeout": "10s"},
     }
@@ -290,12 +299,15 @@ def _compare_policy(
     cluster = loaded.scenario.cluster
     loaded = reload(loaded, f"pangu.placement={policy}", lint=False)
     assumptions = describe_assumptions(loaded, level)
-    sizes = f"pangu.max_pieces={_ROWS_PER_SERVER * cluster.server_count}", f"pangu.request_budget={_REQUEST_BUDGET}"
+    config = loaded.scenario.pangu
+    assert config is not None
+    pieces = multiply_pieces(config, _ROWS_PER_SERVER * cluster.server_count)
+    sizes = f"pangu.max_pieces={pieces}", f"pangu.request_budget={_REQUEST_BUDGET}"
     design = Design(reload(loaded, *sizes, lint=False))
     assessment = assess(design, assumptions, [Section.INCIDENTS, Section.CLIENTS], [level])
     comparisons = list(_compare_clients(policy, design, assessment, random))
     # Fills get the rows of a large cluster, which are more. Smaller chunks keep these rows heavy.
-    sizes = f"pangu.max_pieces={count_fill_pieces(cluster)}", f"pangu.chunk_size={_CHUNK_BYTES // 8}B"
+    sizes = f"pangu.max_pieces={count_fill_pieces(cluster)}", f"pangu.chunk_size={config.chunk_size // 8}B"
     design = Design(reload(loaded, *sizes, lint=False))
     room = assess(design, assumptions, [Section.ROOM]).room
     assert isinstance(room, Room)

@@ -22,6 +22,7 @@ def simulate_incidents(
     """
     if reason := design.unbatched_reason:
         return Missing(reason)
+    design.warn_of_few_rows()
     losses = design.losses
     wanted = {*incidents, assumptions.reserved_level}
     if not incidents or ALL_LEVELS in incidents:

@@ -12,7 +12,7 @@ from feitian_sim.experiments.assessment.assess import assess
 from feitian_sim.experiments.assessment.assumptions import describe_assumptions
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Section
-from feitian_sim.experiments.assessment.observed import observe, reload_steady
+from feitian_sim.experiments.assessment.observed import observe, reload, reload_steady
 from feitian_sim.scenario import Loaded, load
 from tests.support.layouts import find_room
 from tests.tools.assessment_runs import compare_with_runs
@@ -56,6 +56,42 @@ def test_writers_get_the_throughput_and_the_repair_time_of_a_run(tmp_path: Path)
     assert assessment.clients.throughput_before_per_s == pytest.approx(72.8, rel=0.05)
     assert assessment.clients.p99_before_s["write"] == pytest.approx(0.7, rel=0.2)
     assert max(loss.at_risk_s for loss in assessment.incidents["rack"]) == pytest.approx(50 * 11.2 * 60, rel=0.1)
+
+
+def time_last_machines(loaded: Loaded, max_pieces: int | None) -> list[float]:
+    design = Design(reload(loaded, f"pangu.max_pieces={max_pieces or 'null'}", lint=False))
+    losses = [design.losses.lose("machine", name).loss for name in design.losses.units["machine"].names[-4:]]
+    return [loss.at_risk_s for loss in losses]
+
+
+@pytest.mark.parametrize("placement", ["pangu", "node-group"])
+def test_a_heavy_row_of_a_code_waits_for_clients_when_it_writes(tmp_path: Path, placement: str) -> None:
+    """The reads keep the disks about 45 % busy, which more than doubles the time of each rebuilt piece's write."""
+    cluster = {"racks": 10, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "500GB"}}}
+    pangu = {"redundancy": "rs-4-2", "placement": placement, "dataset": {"fill": "50%"}}
+    reads = {"kind": "read", "read_size": "4MB", "arrival": {"kind": "poisson", "rate": "240/s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, reads)
+    assert sum(time_last_machines(loaded, 14_000)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.08)
+
+
+@pytest.mark.parametrize(("placement", "racks", "disks"), [("node-group", 30, 1), ("hdfs", 60, 4)])
+def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
+    tmp_path: Path, placement: str, racks: int, disks: int
+) -> None:
+    cluster = {"racks": racks, "machines_per_rack": 2, "machine": {"disks": disks, "disk": {"capacity": "4TB"}}}
+    loaded = load_scenario(tmp_path, cluster, {"replicas": 2, "placement": placement, "dataset": {"fill": "60%"}})
+    assert max(time_last_machines(loaded, None)) == pytest.approx(max(time_last_machines(loaded, 10**9)), rel=0.05)
+
+
+@pytest.mark.parametrize(("max_pieces", "is_warned"), [("3000", True), ("null", False), ("100000", False)])
+def test_a_stated_table_that_is_too_small_for_times_gets_a_warning(
+    tmp_path: Path, max_pieces: str, is_warned: bool
+) -> None:
+    cluster = {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1}}
+    loaded = load_scenario(tmp_path, cluster, {"dataset": {"fill": "60%"}})
+    design = Design(reload(loaded, f"pangu.max_pieces={max_pieces}", lint=False))
+    assess(design, describe_assumptions(loaded, "rack"), [Section.INCIDENTS], ["rack"])
+    assert any("pangu.max_pieces" in each.message for each in design.diagnostics) == is_warned
 
 
 def test_heavy_rows_do_not_send_writes_to_a_few_servers(tmp_path: Path) -> None:

@@ -34,6 +34,9 @@ ASSESSED_PIECES = 250_000
 ROWS_PER_DISK = 256
 #: The rows of a repair should fill its copy slots this many times, so that the last ones add little to its duration.
 _WAVES = 8
+#: A copy that has no choice of sources waits for the server to which chance has given the most rows. With the usual
+#: rows, that lengthens a repair by up to 13 %. The excess falls with the square root of their number.
+_ROW_MULTIPLE_WITHOUT_CHOICE = 4
 #: The bytes of n sampled rows have a relative standard error of 1 / sqrt(n), which is 15 % for this many.
 MIN_COPIED_ROWS = 45
 #: With fewer rows, a placement group would be indistinguishable from chunks that share their disks by chance.
@@ -43,6 +46,16 @@ ROWS_PER_GROUP = 4
 def count_repair_rows(config: PanguConfig, cluster: ClusterConfig) -> int:
     """Return how many rows a repair needs to take as long as that of any larger number of smaller ones."""
     return _count_rows(config, _list_kinds(cluster, ()))
+
+
+def get_row_multiple(config: PanguConfig) -> int:
+    """Return how many times the usual rows a repair should have: more if one loss leaves a chunk no spare source."""
+    return _ROW_MULTIPLE_WITHOUT_CHOICE if config.scheme.fewest_fatal == 2 else 1
+
+
+def multiply_pieces(config: PanguConfig, pieces: int) -> int:
+    """Return the size of a table that usually has ``pieces``, with :func:`get_row_multiple`, as far as memory allows."""
+    return max(pieces, min(get_row_multiple(config) * pieces, _OF_RUN))
 
 
 def splits_lost_rows(policy: PlacementPolicy, config: PanguConfig) -> bool:
