@@ -74,13 +74,16 @@ class CopysetTable:
     def choose_substitute(self, view: ClusterView, origin: int, candidates: Ints) -> int:
         """Return the candidate that is a substitute in this copyset already, or else the one that will be the emptiest.
 
-        The fill of a server includes the data that it is still to receive as a substitute.
+        The fill of a server includes the data that it is still to receive as a substitute. What it holds beyond its
+        copysets counts in whole copysets, so that a few chunks do not decide where a copyset goes.
         """
         known = np.intersect1d(candidates, np.setdiff1d(self.get_latest(origin), self.members[origin]))
         if len(known):
             return int(known[0])
-        bytes_per_weight = max(1, int(view.used_bytes.sum())) / self.loads.sum()
-        weights = np.maximum(self.loads[candidates], view.used_bytes[candidates] / bytes_per_weight)
-        fills = (weights + self.weights[origin]) / view.capacity_bytes[candidates]
+        set_weight = self.weights[origin]
+        bytes_per_weight = max(1, int(view.used_bytes[view.alive].sum())) / max(set_weight, self.loads[view.alive].sum())
+        excess = np.maximum(0.0, view.used_bytes[candidates] / bytes_per_weight - self.loads[candidates])
+        weights = self.loads[candidates] + np.rint(excess / set_weight) * set_weight
+        fills = (weights + set_weight) / view.capacity_bytes[candidates]
         emptiest = candidates[fills == fills.min()]
         return int(emptiest[mixed(emptiest, np.array([origin])).argmin()])
