@@ -68,7 +68,13 @@ _CHUNKS = {
     "replicas-2": (16 * _MB, 4 * _ROWS_PER_SERVER * _WEIGHT),
     "rs-4-2": (16 * _MB, _ROWS_PER_SERVER * _WEIGHT),
 }
-_FILL_RATIO = 0.25
+#: The disks keep room for all that a plain run writes.
+_FILL_RATIO = 0.1
+#: The chunks of the dataset on a server, in the comparison of capacities.
+_FILL_CHUNKS = 5000
+#: The workloads of a plain run start this long before its loss. Otherwise the files that they write until then would be
+#: most of what so small a cluster repairs.
+_LEAD_S = 3
 _REQUEST_BUDGET = 10_000
 #: The seconds of an access, and the bytes in a second. They only size the workloads.
 _DISK_SPEEDS = {"hdd-2tb": (0.008, 150 * _MB), "ssd-1tb": (0.0001, 500 * _MB)}
@@ -207,10 +213,12 @@ class _PlainRuns:
 
     def _run_clients(self, offset: int, incident: str | None, expected_s: float) -> Done:
         """Return a run that lasts until the repair has ended, or for ``expected_s`` without a loss."""
+        start_s = START_S - _LEAD_S if incident else 0
+        loads = format_replacement("load", [each | {"start": f"{start_s}s"} for each in self._loaded.data["load"]])
         for doublings in range(4):
             end_s = START_S + math.ceil(1.2 * expected_s * 2**doublings)
             times = f"warmup={START_S}s", f"duration={end_s}s", f"sample_every={end_s // 10}s"
-            done = self._run(offset, incident, *times)
+            done = self._run(offset, incident, loads, *times)
             if not is_unfinished(done.record.metrics):
                 break
         return done
@@ -307,7 +315,8 @@ def _compare_policy(
     assessment = assess(design, assumptions, [Section.INCIDENTS, Section.CLIENTS], [level])
     comparisons = list(_compare_clients(policy, design, assessment, random))
     # Fills get the rows of a large cluster, which are more. Smaller chunks keep these rows heavy.
-    sizes = f"pangu.max_pieces={count_fill_pieces(cluster)}", f"pangu.chunk_size={config.chunk_size // 8}B"
+    chunk_bytes = int(design.runs.layout.used_bytes.sum()) // cluster.server_count // _FILL_CHUNKS
+    sizes = f"pangu.max_pieces={count_fill_pieces(cluster)}", f"pangu.chunk_size={chunk_bytes}B"
     design = Design(reload(loaded, *sizes, lint=False))
     room = assess(design, assumptions, [Section.ROOM]).room
     assert isinstance(room, Room)
