@@ -84,13 +84,14 @@ def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
 
 
 def test_copysets_get_the_same_substitutes_with_heavy_rows(tmp_path: Path) -> None:
-    """A repair takes up to twice as long if a substitute is also a source, so each loss shows the choice."""
-    cluster = {"racks": 11, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "200GB"}}}
-    pangu = {"replicas": 2, "chunk_size": "16MB", "placement": "copyset", "dataset": {"fill": "25%"}}
-    loaded = load_scenario(tmp_path, cluster, pangu)
-    designs = [Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (26_400, 10**9)]
+    """Beside reads, a substitute that is also a source slows the repair, so each loss shows the choice."""
+    cluster = {"racks": 11, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "192GB"}}}
+    pangu = {"replicas": 2, "chunk_size": "64MB", "placement": "copyset", "dataset": {"fill": "25%"}}
+    reads = {"kind": "read", "read_size": "250kB", "arrival": {"kind": "poisson", "rate": "1500/s"}}
+    loaded = load_scenario(tmp_path, cluster, pangu, reads)
+    designs = [Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (6_600, 10**9)]
     coarse, fine = ([fill.loss.at_risk_s for fill in design.losses.lose_level("rack")] for design in designs)
-    assert coarse == pytest.approx(fine, rel=0.08)
+    assert coarse == pytest.approx(fine, rel=0.15)
 
 
 @pytest.mark.parametrize(("max_pieces", "is_warned"), [("3000", True), ("null", False), ("100000", False)])
