@@ -83,17 +83,6 @@ def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
     assert max(time_last_machines(loaded, None)) == pytest.approx(max(time_last_machines(loaded, 10**9)), rel=0.05)
 
 
-def test_copysets_get_the_same_substitutes_with_heavy_rows(tmp_path: Path) -> None:
-    """Beside reads, a substitute that is also a source slows the repair, so each loss shows the choice."""
-    cluster = {"racks": 11, "machines_per_rack": 2, "machine": {"disks": 2, "disk": {"capacity": "192GB"}}}
-    pangu = {"replicas": 2, "chunk_size": "64MB", "placement": "copyset", "dataset": {"fill": "25%"}}
-    reads = {"kind": "read", "read_size": "250kB", "arrival": {"kind": "poisson", "rate": "1500/s"}}
-    loaded = load_scenario(tmp_path, cluster, pangu, reads)
-    designs = [Design(reload(loaded, f"pangu.max_pieces={pieces}", lint=False)) for pieces in (6_600, 10**9)]
-    coarse, fine = ([fill.loss.at_risk_s for fill in design.losses.lose_level("rack")] for design in designs)
-    assert coarse == pytest.approx(fine, rel=0.15)
-
-
 @pytest.mark.parametrize(("max_pieces", "is_warned"), [("3000", True), ("null", False), ("100000", False)])
 def test_a_stated_table_that_is_too_small_for_times_gets_a_warning(
     tmp_path: Path, max_pieces: str, is_warned: bool

@@ -177,6 +177,22 @@ def test_the_substitutes_of_a_rack_differ_and_a_full_member_gets_one() -> None:
     assert len({cell.repair(intact, intact[0]) for _ in range(10)} - {intact}) == 1
 
 
+def test_a_few_chunks_do_not_decide_the_substitute_but_much_data_does() -> None:
+    def find_substitute(extra_ratios: dict[int, float]) -> int:
+        cell = _Cell("copyset")
+        servers = min(cell.write())
+        noise_ratios = np.ones(cell.view.count)
+        noise_ratios[list(extra_ratios)] += list(extra_ratios.values())
+        cell.view.used_bytes[:] = cell.view.capacity_bytes // 4 * noise_ratios
+        cell.view.alive[servers[0]] = False
+        (substitute,) = set(cell.repair(servers, servers[0])) - set(servers)
+        return substitute
+
+    usual = find_substitute({})
+    assert find_substitute({usual: 0.05}) == usual
+    assert find_substitute({usual: 1.0}) != usual
+
+
 def test_a_lost_servers_chunks_go_to_its_substitute_also_if_an_intact_set_has_their_holders() -> None:
     view = cluster([3] * 8)
     policy = placement_from({"kind": "copyset", "scatter_width": 10})
