@@ -169,10 +169,7 @@ def _write(
         click.echo(f"warning: {warning}", err=True)
     if imported.shared_replicas:
         click.echo(imported.format_loss_heading())
-        click.echo(
-            f"  A lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
-            "  The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too.\n"
-        )
+        click.echo("\n".join([*imported.format_shared_replicas(), ""]))
     elif imported.present is not None:
         from feitian_sim.report.commands.today import format_today
 

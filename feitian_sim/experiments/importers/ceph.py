@@ -27,9 +27,11 @@ from feitian_sim.experiments.importers.ceph_map import (
     find_rule,
     read_id,
 )
+from feitian_sim.experiments.importers.ceph_repair import describe_lower_bound, heal_tree
 from feitian_sim.experiments.importers.ceph_state import (
     NO_CLASS,
     ChosenPool,
+    Overfull,
     describe_state,
     list_disks_of_pools,
     list_disks_of_roots,
@@ -54,16 +56,20 @@ from feitian_sim.experiments.importers.layout import (
     Shortage,
     Usage,
     describe_assumed_rule,
+    refuse_shared_replicas,
     size,
     some,
     storage_scenario,
 )
-from feitian_sim.experiments.importers.present import OtherDisks
+from feitian_sim.experiments.importers.present import DataAmount, OtherDisks
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size, parse_size
+from feitian_sim.pangu.config.cell import FullAtConfig
+from feitian_sim.pangu.crush.algorithm import Floats
 from feitian_sim.pangu.crush.map_file import BucketRecord, Design, DeviceRecord, MapFile
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
+from feitian_sim.scenario.source.extends import PRESETS, read_extended
 
 _COMMANDS = "`ceph report`, `ceph osd df tree` or `ceph osd tree`"
 _TIB = 1 << 40
@@ -141,7 +147,11 @@ def import_ceph(
         _estimate_down_groups([disks[number] for number in _located(takes, buckets, disks, device_class)], result)
     # Two hosts of one name would count as too few hosts.
     _check_places(buckets, _located(takes, buckets, disks, device_class), takes, damage)
-    if _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report)) and reported_tree:
+    is_rule_stated = bool(redundancy and failure_domain)
+    if (
+        _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report), is_rule_stated=is_rule_stated)
+        and reported_tree
+    ):
         reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
         reported = ReportedMap(report, reported_tree, reweights)
     located = _located(takes, buckets, disks, device_class)
@@ -151,17 +161,29 @@ def import_ceph(
     members, spread, machine_type = _hosts(located, disks, takes, scheme.width, result)
     kept = {number: disks[number] for numbers in members.values() for number in numbers}
     _account_for_fills([disk for disk in kept.values() if not disk.is_restored] or list(kept.values()), result)
+    covered = _locate_all(takes, buckets, listed_disks, device_class)
     if reported is not None:
-        layout = lay_out_report(report, reported, pool_id, disks, kept, _list_totals(disks, kept, sums), result)
+        leaving = [listed_disks[number] for number in covered if number not in kept and not listed_disks[number].down]
+        totals = _list_totals(disks, kept, covered, sums)
+        layout = lay_out_report(report, reported, pool_id, disks, kept, totals, result)
+        amount = _describe_reported_amount(report, leaving, layout, scheme)
     else:
         if len({host.zone for host in members}) > 1 and "zone" not in spread:
             result.assumed.append("The data is not spread over zones. If your rule does that, state --failure-domain.")
         records, root = _list_records(buckets, disks, takes[0])
-        _add_missing_copies(records, disks, kept, result)
         is_tree_usable = all(machine_type in location for location in located.values())
         domain = failure_domain or "host"
         if domain == "host":
             domain = machine_type if is_tree_usable else "osd"
+        amount = heal_tree(
+            listed=listed_disks,
+            covered=covered,
+            kept=kept,
+            domain_type=domain,
+            scheme=scheme,
+            is_domain_stated=failure_domain is not None,
+            result=result,
+        )
         layout = lay_out_tree(records, root, domain, scheme, kept, result)
     used = _scale_data(layout, kept, scheme, data_bytes, result)
     hosts = [_describe_host(host, numbers, disks, used) for host, numbers in members.items()]
@@ -209,15 +231,48 @@ def import_ceph(
             min_size=min_pieces,
             live_counts=layout.live_counts,
         )
+    raw_bytes = layout.raw_bytes
+    if amount.is_lower_bound and data_bytes is not None:
+        raw_bytes = data_bytes / scheme.data_share_ratio
+        amount = DataAmount(lacks_copies=True)
+    elif amount.is_lower_bound:
+        result.comments["pangu.dataset"] += " The amount is a lower bound: the dump omits copies."
     result.present = describe_state(
         disks=listed_disks,
-        covered=_locate_all(takes, buckets, listed_disks, device_class),
+        covered=covered,
         kept=list(kept.values()),
         pool=chosen,
-        fill_ratio=None if layout.raw_bytes is None else layout.raw_bytes / sum(disk.capacity for disk in kept.values()),
+        fill_ratio=None if raw_bytes is None else raw_bytes / sum(disk.capacity for disk in kept.values()),
+        amount=amount,
+        overfull=None if raw_bytes is None else _find_overfull(raw_bytes * layout.shares, list(kept.values()), result),
         other_disks=_list_other_disks(report, pools, buckets, listed_disks, kept, layout),
     )
     return result
+
+
+def _describe_reported_amount(report: Field, leaving: Sequence[Disk], layout: Layout, scheme: Redundancy) -> DataAmount:
+    """Return what is known of the data of a report. ``leaving``: the OSDs of the rule that are up, but get no data.
+
+    An OSD that is out is in no total, and the objects that it still has are misplaced, not degraded.
+    """
+    names = [disk.name for disk in leaving if not disk.reweight and disk.used is None]
+    with suppress(ScenarioError):
+        stats = (report["pool_stats"] or report["pgmap"]["pool_stats"]).index_by("poolid")
+        own_stats = [stats[pool.id] for pool in layout.pools if pool.id in stats]
+        if names and any(read_count(entry["stat_sum"]["num_objects_misplaced"]) for entry in own_stats):
+            cause = f"the report omits the bytes that are still to be drained from {some(names)}"
+            return describe_lower_bound(layout.raw_bytes or 0.0, scheme, [cause])
+    return DataAmount()
+
+
+def _find_overfull(disk_bytes: Floats, disks: Sequence[Disk], result: Imported) -> Overfull | None:
+    """Return the fullest of the ``disks`` if its bytes exceed the limit of backfills in the scenario of ``result``."""
+    preset_keys = read_extended(PRESETS[result.scenario["extends"]])[0].data["pangu"]
+    full_at = FullAtConfig.model_validate(preset_keys.get("full_at", {}) | result.scenario["pangu"].get("full_at", {}))
+    fills = disk_bytes / [disk.capacity for disk in disks]
+    if fills.max() <= min(full_at.copies, MAX_FILL):
+        return None
+    return Overfull(name=disks[int(fills.argmax())].name, fill_ratio=float(fills.max()), limit_ratio=full_at.copies)
 
 
 def _list_other_disks(
@@ -288,7 +343,7 @@ def _scale_data(
             f"The dump has no fills, so the disks are {_ASSUMED_FILL:.0%} full: state the data with --data."
         )
     fills = raw_bytes * layout.shares / capacities
-    listed = np.array([disk.used or 0.0 for disk in kept.values()])
+    listed = np.array([disk.healed_bytes for disk in kept.values()])
     fullest = list(kept.values())[int(fills.argmax())]
     if fills.max() > MAX_FILL:
         max_bytes = raw_bytes * MAX_FILL / float(fills.max())
@@ -296,13 +351,12 @@ def _scale_data(
         if data_bytes is not None:
             raise ScenarioError(f"--data: {problem}: state at most {size(max_bytes * scheme.data_share_ratio)}")
         result.warnings.append(
-            f"The data does not fit when it is healed: {problem}. The scenario has only {max_bytes / raw_bytes:.0%} of "
-            f"the {size(raw_bytes * scheme.data_share_ratio)} (pangu.dataset.bytes)."
+            f"The data does not fit with full redundancy: {problem}. The scenario has only {max_bytes / raw_bytes:.0%} "
+            f"of the {size(raw_bytes * scheme.data_share_ratio)}, so its pangu.dataset.bytes is a lower bound."
         )
         raw_bytes = max_bytes
     elif (layout.is_balanced or not layout.has_balancer) and (data_bytes is not None or not listed.any()):
         result.read.append(f"The fullest disk is {fullest.name}, at {fills.max():.1%}.")
-    # Unlike the map, listed fills can show that a host has several replicas of some data.
     shares = listed / listed.sum() if listed.any() else layout.shares
     return dict(zip(kept, (raw_bytes * shares).tolist(), strict=True))
 
@@ -353,23 +407,6 @@ def _estimate_down_groups(disks: Sequence[Disk], result: Imported) -> None:
         f"OSDs that are down list no placement groups, so theirs ({sum(disk.groups for disk in unknown):,}) are "
         f"estimated from their used bytes: {some(disk.name for disk in unknown)}."
     )
-
-
-def _add_missing_copies(
-    records: dict[int, BucketRecord], disks: dict[int, Disk], kept: dict[int, Disk], result: Imported
-) -> None:
-    """Add the share of the OSDs of a tree that are in, but list no size, to the bytes and groups of the others."""
-    in_tree = {item for record in records.values() for item in record.items}
-    silent = [disk for number, disk in disks.items() if number in in_tree and disk.unused == UNKNOWN_SIZE]
-    if silent:
-        factor = 1 + sum(disk.weight * disk.reweight for disk in silent) / sum(
-            disk.weight * disk.reweight for disk in kept.values()
-        )
-        for disk in kept.values():
-            disk.used = factor * (disk.used or 0)
-            disk.groups = round(factor * disk.groups)
-        names = some(disk.name for disk in silent)
-        result.assumed.append(f"{names} will be out. Their copies, by their weight, add {factor - 1:.1%} to the others.")
 
 
 def _list_records(buckets: dict[int, _Bucket], disks: dict[int, Disk], take: Take) -> tuple[dict[int, BucketRecord], int]:
@@ -633,8 +670,13 @@ def _scale_to_total(disks: Sequence[Disk], total: Field) -> _Sum:
     return _Sum(used_bytes=total["kb_used"].number() * 1024, has_down=has_down)
 
 
-def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, _Sum]) -> list[Total]:
-    """Return the used bytes of parts of the OSDs that are in: the ``sums``, or else within and outside the import."""
+def _list_totals(
+    disks: dict[int, Disk], kept: dict[int, Disk], covered: Container[int], sums: dict[str, _Sum]
+) -> list[Total]:
+    """Return the used bytes of parts of the OSDs that are in: the ``sums``, or else within and outside the import.
+
+    The import also gets the bytes of the ``covered`` OSDs that are being drained.
+    """
     in_use = {number: disk for number, disk in disks.items() if disk.is_in}
     if sums:
         is_down = np.array([disk.down for disk in in_use.values()])
@@ -648,9 +690,14 @@ def _list_totals(disks: dict[int, Disk], kept: dict[int, Disk], sums: dict[str, 
             for name, own in sums.items()
         ]
     is_kept = np.array([number in kept for number in in_use])
-    used = np.array([disk.used or 0.0 for disk in in_use.values()])
+    own_ids = {number for number, disk in disks.items() if number in kept or (number in covered and not disk.down)}
+    own_bytes = sum(disks[number].used or 0.0 for number in sorted(own_ids))
+    other_bytes = sum(disk.used or 0.0 for number, disk in in_use.items() if number not in own_ids)
     is_silent = np.array([disk.used is None for disk in in_use.values()])
-    return [Total(devices=part, used_bytes=float(used[part].sum()), silent=is_silent) for part in (is_kept, ~is_kept)]
+    return [
+        Total(devices=is_kept, used_bytes=own_bytes, silent=is_silent),
+        Total(devices=~is_kept, used_bytes=other_bytes, silent=is_silent),
+    ]
 
 
 def _pool(
@@ -835,6 +882,7 @@ def _restore_domains(
     result: Imported,
     *,
     has_pools: bool,
+    is_rule_stated: bool,
 ) -> bool:
     """If the rule has too few failure domains, put those that are out back in, and open with that. Return whether so.
 
@@ -842,19 +890,24 @@ def _restore_domains(
     """
     if not _located(takes, buckets, disks, None):
         return False
-    remedy = (
-        "choose another pool with --pool" if has_pools else "state the real rule with --redundancy and --failure-domain"
-    )
+    if has_pools:
+        remedy = "choose another pool with --pool"
+    elif is_rule_stated:
+        remedy = "Ceph cannot place the data under the stated rule; check it with `ceph osd pool ls detail`"
+    else:
+        remedy = "state the real rule with --redundancy and --failure-domain"
     for take in takes:
         shortage, in_disks, out_disks = _find_shortage(take, buckets, disks, scheme)
         if shortage.in_count >= shortage.needed_count:
             continue
+        is_by_disk = not take.choices or take.choices[0][0] == "osd"
+        if is_by_disk and not scheme.is_code and shortage.total_count < shortage.needed_count:
+            refuse_shared_replicas(scheme, shortage.total_count)
         shortage.check_restorable(remedy)
         result.opening = (shortage.describe(), *result.opening)
         # An OSD that is out lists no size, and a report's sizes are scaled.
         in_weight = sum(disk.weight for disk in in_disks)
         bytes_per_weight = sum(disk.capacity for disk in in_disks) / in_weight if in_weight else _TIB
-        out_weight = sum(disk.weight for disk in out_disks)
         for disk in out_disks:
             disk.capacity = disk.capacity or disk.weight * bytes_per_weight
             disk.reweight = disk.reweight or 1.0
@@ -863,10 +916,10 @@ def _restore_domains(
             if has_pools:
                 # The report counts the missing copies of each pool.
                 disk.used = None
-            elif disk.used is not None:
-                share = shortage.missing_ratio * disk.weight / out_weight
-                disk.used = share * sum(other.used or 0 for other in in_disks)
-                disk.groups = round(share * sum(other.groups for other in in_disks))
+            elif disk.down and disk.used is not None:
+                # What it lists is out of date.
+                disk.used = 0.0
+                disk.groups = 0
         result.assumed.append(f"Restored OSDs receive the missing copies: {some(disk.name for disk in out_disks)}.")
     return any(disk.is_restored for disk in disks.values())
 

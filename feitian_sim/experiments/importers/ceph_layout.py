@@ -27,7 +27,7 @@ UNKNOWN_SIZE = "of unknown size"
 #: The first release whose balancer is on by default.
 _OCTOPUS = 15
 #: The groups on an OSD if a dump does not say. Source: Ceph, ``mon_target_pg_per_osd``.
-_GROUPS_PER_DISK = 100
+GROUPS_PER_DISK = 100
 #: Source: Ceph, ``set_choose_tries`` in the rule that it creates for an erasure code.
 _CODE_TRIES = 100
 #: Near-ties that the computed logarithm decides differently change the groups of an OSD by at most so many.
@@ -58,6 +58,20 @@ class Disk:
     has_log_on_ssd: bool = False
     #: Whether it is out in the dump, and in the scenario only because the rule needs its failure domain.
     is_restored: bool = False
+    #: The bytes that a repair or a drain has yet to copy to it.
+    incoming: float = 0.0
+    #: Whether its listed fill is low because its failure domain is being filled.
+    is_refilling: bool = False
+
+    @property
+    def healed_bytes(self) -> float:
+        """The listed bytes, and those that it has yet to receive."""
+        return (self.used or 0.0) + self.incoming
+
+    @property
+    def is_unlisted(self) -> bool:
+        """Whether it gets no data, and a tree does not say how much it holds that no other OSD has received."""
+        return bool(self.unused) and (self.down or not self.capacity)
 
     @property
     def is_in(self) -> bool:
@@ -171,10 +185,10 @@ def lay_out_tree(
     disks = list(kept.values())
     if pieces := sum(disk.groups for disk in disks):
         groups = min(MAX_GROUPS, max(1, round(pieces / width)))
-        result.read.append(f"Placement groups: {groups:,}, from the {pieces:,} that the OSDs hold.")
+        result.read.append(f"Placement groups: {groups:,}, from the {pieces:,} that the OSDs hold or will receive.")
     else:
-        groups = min(MAX_GROUPS, 1 << round(math.log2(_GROUPS_PER_DISK * len(disks) / width)))
-        result.assumed.append(f"Placement groups: {groups:,}, about {_GROUPS_PER_DISK} on each OSD.")
+        groups = min(MAX_GROUPS, 1 << round(math.log2(GROUPS_PER_DISK * len(disks) / width)))
+        result.assumed.append(f"Placement groups: {groups:,}, about {GROUPS_PER_DISK} on each OSD.")
     rule = [Step("take", root), Step("chooseleaf_firstn", 0, domain), Step("emit")]
     if scheme.is_code:
         rule = list(create_rule([Choice(domain, width)], is_code=True, tries=_CODE_TRIES, root=root))
@@ -185,7 +199,7 @@ def lay_out_tree(
         groups=groups,
         placed_groups=groups,
         rule=[*rule],
-        raw_bytes=sum(disk.used or 0 for disk in disks),
+        raw_bytes=sum(disk.healed_bytes for disk in disks),
     )
     reweights = {number: disk.reweight for number, disk in kept.items()}
     pool = MappedPool.create(record, CrushMap(list_buckets(buckets, None), tuple(kept), reweights))
@@ -207,12 +221,14 @@ def lay_out_tree(
 
 def _fit_fills(buckets: Mapping[int, BucketRecord], pool: MappedPool, disks: Sequence[Disk], result: Imported) -> Layout:
     """Return the layout in which one pool stands for all, with upmaps that give the ``disks`` their listed fills."""
-    used = np.array([disk.used or 0.0 for disk in disks])
+    used = np.array([disk.healed_bytes for disk in disks])
     capacities = np.array([disk.capacity for disk in disks])
     fills = used / capacities
     hashed = pool.count_groups()
     # With g groups on a disk, hashing alone makes the fills deviate by 1 / sqrt(g) of their mean.
-    has_balancer = bool(fills.std() < fills.mean() / math.sqrt(max(1.0, float(hashed.mean()))) / 2)
+    settled = [disk for disk in disks if not (disk.is_refilling or disk.is_restored)] or disks
+    settled_fills = np.array([(disk.used or 0.0) / disk.capacity for disk in settled])
+    has_balancer = bool(settled_fills.std() < settled_fills.mean() / math.sqrt(max(1.0, float(hashed.mean()))) / 2)
     reason = f"the disks are {'far more' if has_balancer else 'not much more'} even than hashing leaves them"
     result.assumed.append(f"The balancer is {'on' if has_balancer else 'off'} (pangu.placement.balancer): {reason}.")
     is_unexplained = np.zeros(len(disks), dtype=np.bool_)
@@ -240,7 +256,7 @@ def _fit_fills(buckets: Mapping[int, BucketRecord], pool: MappedPool, disks: Seq
         result.assumed.append(
             "One pool stands for all. Its rule does not allow the listed fills, so upmaps only come near them. The "
             f"largest difference: {disks[worst].name} is {counts[worst] * group_bytes / capacities[worst]:.1%} full, "
-            f"and listed at {fills[worst]:.1%}."
+            f"and listed at {fills[worst]:.1%}{' with the copies that it will receive' if disks[worst].incoming else ''}."
         )
     else:
         result.assumed.append(

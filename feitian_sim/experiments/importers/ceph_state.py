@@ -16,8 +16,8 @@ from feitian_sim.experiments.importers.ceph_layout import Disk
 from feitian_sim.experiments.importers.ceph_usage import read_count
 from feitian_sim.experiments.importers.crush_rule import Location
 from feitian_sim.experiments.importers.dump import Field
-from feitian_sim.experiments.importers.layout import safe_name, some
-from feitian_sim.experiments.importers.present import OtherDisks, PresentState, describe_count, describe_fill
+from feitian_sim.experiments.importers.layout import MAX_FILL, safe_name, some
+from feitian_sim.experiments.importers.present import DataAmount, OtherDisks, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.phrases import join_words
 from feitian_sim.kernel.number_format import counted, format_quantity
@@ -38,6 +38,14 @@ class ChosenPool(NamedTuple):
     min_size: int | None
     #: For each group, its replicas or shards on disks that are up; empty if the map does not give the real groups.
     live_counts: Sequence[int]
+
+
+class Overfull(NamedTuple):
+    """The fullest disk under full redundancy, if it exceeds the fill at which backfills stop."""
+
+    name: str
+    fill_ratio: float
+    limit_ratio: float
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,11 +74,14 @@ def describe_state(
     pool: ChosenPool | None,
     fill_ratio: float | None,
     other_disks: Sequence[OtherDisks],
+    amount: DataAmount,
+    overfull: Overfull | None,
 ) -> PresentState:
     """Return the state of the ``covered`` disks, which include those that are out. ``pool`` is None for a tree.
 
     ``disks`` are as the dump lists them. ``fill_ratio`` is that of the covered disks once healed; None if it is unknown.
-    ``kept`` are the disks of the scenario, to which the verdicts on losses apply.
+    ``kept`` are the disks of the scenario, to which the verdicts on losses apply. If the ``amount`` of data is a lower
+    bound, so is ``fill_ratio``.
     """
     own = [disks[number] for number in sorted(covered)]
     down = [disk for disk in own if disk.down]
@@ -81,7 +92,7 @@ def describe_state(
     groups = None if pool is None else _count_groups(pool)
     if groups is None:
         details.append("The dump does not list the states of placement groups, such as degraded or unreadable.")
-        is_healed = not down and not out
+        is_healed = not (down or out or amount.lacks_copies or amount.is_lower_bound)
     else:
         details.append(_describe_groups(groups))
         is_healed = not (groups.unreadable or groups.degraded or groups.unknown or any(disk.reweight for disk in down))
@@ -99,8 +110,18 @@ def describe_state(
         )
         if is_degraded and pool.scheme.fewest_fatal == 2:
             details.append("A degraded group of this pool has no redundancy left: one more lost disk can DESTROY DATA.")
-    if fill_ratio is not None:
+    details += [*amount.sentences, amount.remedy] if amount.remedy else amount.sentences
+    has_real_amount = not amount.is_lower_bound and (overfull is None or overfull.fill_ratio <= MAX_FILL)
+    if fill_ratio is not None and has_real_amount:
         details.append(f"The disks are {describe_fill(fill_ratio)} on average{'' if is_healed else ', once healed'}.")
+    elif fill_ratio is not None:
+        bound = "at least " if amount.is_lower_bound else ""
+        details.append(f"With full redundancy, the disks would be {bound}{describe_fill(fill_ratio)} on average.")
+    if overfull is not None and not is_healed:
+        details.append(
+            f"With full redundancy, {overfull.name} would be {describe_fill(overfull.fill_ratio)}. A repair that needs "
+            f"this disk CANNOT FINISH: Ceph stops copying to a disk at {format_quantity(overfull.limit_ratio, 'ratio')}."
+        )
     others = [disk for number, disk in sorted(disks.items()) if number not in covered]
     if any(disk.down or not disk.reweight for disk in others):
         details.append(f"Elsewhere in the cluster, {_describe_absent(others)}.")
@@ -114,6 +135,7 @@ def describe_state(
         headline=f"Present state of {scope}: {_describe_absent(own)}.",
         details=tuple(details),
         is_healed=is_healed,
+        has_real_amount=has_real_amount,
         other_disks=tuple(other_disks),
     )
 

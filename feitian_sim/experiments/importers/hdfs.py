@@ -17,11 +17,13 @@ from feitian_sim.experiments.importers.layout import (
     Shortage,
     Usage,
     describe_assumed_rule,
+    describe_one_piece_each,
+    describe_shared_replicas,
     size,
     some,
     storage_scenario,
 )
-from feitian_sim.experiments.importers.present import PresentState, describe_count, describe_fill
+from feitian_sim.experiments.importers.present import NEGLIGIBLE_RATIO, PresentState, describe_count, describe_fill
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size
@@ -36,6 +38,8 @@ _REPLICAS = 3
 _BLOCK_BYTES = 128 << 20
 _DOMAINS = ("host", "rack", "zone")
 _UNDER_REPLICATED = "Under replicated blocks"
+_LOW_REDUNDANCY = "Low redundancy block groups"
+_REMEDY = "Set pangu.dataset.bytes to the real amount, which `hdfs dfs -du -s /` lists first."
 #: What the screen says of the nodes in a state.
 _STATE_PHRASES = {
     "decommission in progress": "being decommissioned",
@@ -48,7 +52,7 @@ _UNHEALTHY_BLOCKS = {
     "Missing blocks": ("block", "missing, and so UNREADABLE"),
     _UNDER_REPLICATED: ("block", "under-replicated"),
     "Missing block groups": ("erasure-coded block group", "missing, and so UNREADABLE"),
-    "Low redundancy block groups": ("erasure-coded block group", "degraded"),
+    _LOW_REDUNDANCY: ("erasure-coded block group", "degraded"),
 }
 
 
@@ -102,6 +106,21 @@ class _Block:
             return state.text().lower()
         return "dead" if self.section == "dead" or not self.bytes("Configured Capacity") else ""
 
+    @property
+    def is_dead(self) -> bool:
+        """Whether it has died, and HDFS replaces its replicas. A node can die while it is leaving."""
+        return self.state == "dead" or (self.section == "dead" and self.state not in ("decommissioned", "in maintenance"))
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Data:
+    """The bytes of all replicas of the healed cluster, and what the screen says about them."""
+
+    raw_bytes: float
+    sentences: tuple[str, ...] = ()
+    #: False for a bound or an estimate.
+    is_known: bool = True
+
 
 def import_hdfs(
     paths: Sequence[Path],
@@ -137,7 +156,6 @@ def import_hdfs(
     if not live:
         raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
     restored = _restore_domains(result, live, states, scheme, failure_domain or "host")
-    result.present = _describe_state(summaries, list(nodes.values()), needs_restoring=bool(restored))
     left_out = {state: [node for node in group if node not in restored] for state, group in states.items()}
     left_out = {state: group for state, group in left_out.items() if group}
     kept_count = len(live) + len(restored)
@@ -166,15 +184,21 @@ def import_hdfs(
         return Host(node.name, zone, rack if racked else "", count, available_bytes, used_bytes)
 
     hosts = [create_host(node, node.bytes("DFS Used")) for node in live]
-    if len(live) < scheme.width:
-        # Each node has one piece of all data.
-        missing_bytes = round(sum(host.used for host in hosts) * (scheme.width / len(live) - 1))
-    else:
-        missing_bytes = _estimate_missing_bytes(result, summaries, live, states, usage.object_bytes, scheme)
-    if restored:
-        hosts += _heal(result, [create_host(node, 0) for node in restored], missing_bytes)
-    else:
-        hosts = _heal(result, hosts, missing_bytes)
+    data = _count_data(result, summaries, list(nodes.values()), usage.object_bytes, scheme)
+    hosts = _heal(result, hosts, [create_host(node, 0) for node in restored], data.raw_bytes, scheme)
+    if redundancy is None and all(not node.state for node in nodes.values()):
+        capacity_bytes = sum(host.capacity for host in hosts)
+        result.shared_replicas = describe_shared_replicas(
+            [host.used for host in hosts], capacity_bytes, scheme, "--redundancy"
+        )
+    fitting_bytes = sum(min(host.used, MAX_FILL * host.capacity) for host in hosts)
+    if fitting_bytes < (1 - NEGLIGIBLE_RATIO) * data.raw_bytes:
+        sentence = (
+            f"The data does not fit with full redundancy. The scenario has only {fitting_bytes / data.raw_bytes:.0%} of "
+            f"the {size(data.raw_bytes * scheme.data_share_ratio)}, so its pangu.dataset.bytes is a lower bound."
+        )
+        data = replace(data, sentences=(*data.sentences, sentence), is_known=False)
+    result.present = _describe_state(summaries, list(nodes.values()), data, needs_restoring=bool(restored))
     if disks is None:
         result.assumed.append(
             "A datanode has one hard disk for each 4 TB, from 1 to 12. State their number with --disks."
@@ -188,13 +212,14 @@ def import_hdfs(
     storage_scenario(result, "hdfs", hosts, scheme, placement, spread, usage=usage)
     pangu = result.scenario["pangu"]
     if "bytes" not in pangu["dataset"]:
-        raw_bytes = sum(min(host.used, MAX_FILL * host.capacity) for host in hosts)
-        pangu["dataset"]["bytes"] = format_size(round(raw_bytes * scheme.data_count / scheme.width))
+        pangu["dataset"]["bytes"] = format_size(round(fitting_bytes * scheme.data_count / scheme.width))
         design = {"kind": placement, "redundancy": pangu["redundancy"], "spread": copy(pangu.get("spread"))}
         pangu["dataset"]["filled_by"] = design
         result.comments["pangu.dataset"] = (
             "The bytes stored, each counted once. Only the design filled_by starts at the column fill."
         )
+    if not data.is_known:
+        result.comments["pangu.dataset"] += " " + " ".join(data.sentences)
     return result
 
 
@@ -241,16 +266,16 @@ def _restore_domains(
     return restored
 
 
-def _describe_state(summaries: Sequence[_Block], nodes: Sequence[_Block], *, needs_restoring: bool) -> PresentState:
+def _describe_state(
+    summaries: Sequence[_Block], nodes: Sequence[_Block], data: _Data, *, needs_restoring: bool
+) -> PresentState:
     """Return the nodes that are dead or out of service, and the blocks that are missing or under-replicated.
 
     With ``needs_restoring``, the scenario has nodes that are now out of service.
     """
     names: dict[str, list[str]] = {}
     for node in nodes:
-        # A node can die while it is leaving.
-        is_dead = node.section == "dead" and node.state not in ("decommissioned", "in maintenance")
-        names.setdefault("dead" if is_dead else node.state, []).append(node.name)
+        names.setdefault("dead" if node.is_dead else node.state, []).append(node.name)
     dead_names = names.get("dead", [])
     dead = describe_count(len(dead_names), "datanode", "dead") + (f" ({some(dead_names)})" if dead_names else "")
     details = [
@@ -276,8 +301,9 @@ def _describe_state(summaries: Sequence[_Block], nodes: Sequence[_Block], *, nee
     return PresentState(
         subject="the cluster",
         headline=f"Present state of the HDFS cluster of {counted(len(nodes), 'datanode')}: {dead}.",
-        details=tuple(details),
-        is_healed=is_healed and not needs_restoring,
+        details=(*details, *data.sentences),
+        is_healed=is_healed and not (needs_restoring or data.sentences),
+        has_real_amount=data.is_known,
     )
 
 
@@ -288,56 +314,109 @@ def _sum_counts(summaries: Sequence[_Block], key: str) -> int | None:
     return None
 
 
-def _estimate_missing_bytes(
-    result: Imported,
-    summaries: Sequence[_Block],
-    live: Sequence[_Block],
-    others: Mapping[str, Sequence[_Block]],
-    block_bytes: int,
-    scheme: Redundancy,
-) -> int:
-    """Return the bytes that the ``live`` nodes must still receive, and account for them.
+def _count_short_blocks(summaries: Sequence[_Block]) -> int | None:
+    """Return the blocks and block groups that lack a replica and can be healed; None if a summary does not say."""
+    if not all(summary[_UNDER_REPLICATED] for summary in summaries):
+        return None
+    return sum(
+        max(0, summary[short].whole(0) - summary[lost].whole(0))
+        for summary in summaries
+        for short, lost in ((_UNDER_REPLICATED, "Missing blocks"), (_LOW_REDUNDANCY, "Missing block groups"))
+    )
 
-    ``others`` has the other nodes by state. ``block_bytes`` is the mean size of a block, or 0 if it is unknown. The
-    summary counts the blocks that dead and decommissioning nodes leave short, so their bytes are only a bound.
+
+def _count_data(
+    result: Imported, summaries: Sequence[_Block], nodes: Sequence[_Block], block_bytes: int, scheme: Redundancy
+) -> _Data:
+    """Return the data of the healed cluster. ``block_bytes`` is the mean size of a block, or 0 if it is unknown.
+
+    A node that is being decommissioned keeps the blocks that have been copied, and a dead one may list them too. Only
+    the summary's count of under-replicated blocks shows what is left, and it does not say how many replicas each lacks.
     """
-    used_bytes = sum(node.bytes("DFS Used") for node in live)
-    leaving = [node for state in ("dead", "decommission in progress") for node in others.get(state, ())]
-    if all(summary[_UNDER_REPLICATED] for summary in summaries):
-        # A block without any replica cannot be healed.
-        blocks = sum(
-            max(0, summary[_UNDER_REPLICATED].whole() - summary["Missing blocks"].whole(0)) for summary in summaries
-        )
-        missing_bytes = blocks * block_bytes
-        if blocks and not block_bytes:
-            # A dead node may be listed as empty.
-            bound_bytes = sum(node.bytes("DFS Used") or used_bytes // len(live) for node in leaving)
-            missing_bytes = min(blocks * _BLOCK_BYTES, bound_bytes or used_bytes // max(1, scheme.width - 1))
-        if blocks:
-            result.assumed.append(
-                f"Each of {blocks:,} under-replicated blocks lacks one replica of {size(missing_bytes / blocks)}."
-            )
-    else:
-        missing_bytes = sum(node.bytes("DFS Used") for node in leaving)
+    members = [node for node in nodes if node.state != "decommissioned"]
+    reporting = [node for node in members if not node.is_dead and node.bytes("Configured Capacity")]
+    leaving = [node for node in reporting if node.state == "decommission in progress"]
     # HDFS does not replace the replicas of nodes in maintenance, but the scenario does not have these nodes.
-    paused = [node for state in ("in maintenance", "entering maintenance") for node in others.get(state, ())]
-    return missing_bytes + sum(node.bytes("DFS Used") for node in paused)
-
-
-def _heal(result: Imported, hosts: Sequence[Host], missing_bytes: int) -> list[Host]:
-    """Return the hosts with the missing bytes, of which each gets a share by its free space, and account for them."""
-    free = [max(0.0, MAX_FILL * host.capacity - host.used) for host in hosts]
-    free_bytes = sum(free)
-    if missing_bytes:
-        result.read.append(
-            f"Replicas of {size(missing_bytes)} are missing or on nodes that are left out. They count as used."
+    staying = [node for node in reporting if node not in leaving]
+    staying_bytes = sum(node.bytes("DFS Used") for node in staying)
+    leaving_bytes = sum(node.bytes("DFS Used") for node in leaving)
+    mean_bytes = staying_bytes / len(staying)
+    absent = [node for node in members if node not in reporting]
+    short_blocks = _count_short_blocks(summaries)
+    if surplus_bytes := min(staying_bytes, block_bytes * (_sum_counts(summaries, "Pending deletion blocks") or 0)):
+        result.read.append(f"Replicas of {size(surplus_bytes)} wait to be deleted, and do not count.")
+    stored_bytes = staying_bytes - surplus_bytes
+    if short_blocks == 0:
+        # The replicas of a node that died long ago have been replaced.
+        absent = [node for node in absent if not node.is_dead]
+        if not (absent or leaving) and len(staying) >= scheme.width:
+            return _Data(raw_bytes=stored_bytes)
+    # A node has at most one replica or shard of each block.
+    fullest = max(reporting, key=lambda node: node.bytes("DFS Used"))
+    full_bytes = scheme.width * fullest.bytes("DFS Used")
+    if len(members) == scheme.width:
+        if full_bytes <= (1 + NEGLIGIBLE_RATIO) * stored_bytes:
+            return _Data(raw_bytes=stored_bytes)
+        return _Data(
+            raw_bytes=full_bytes, sentences=(describe_one_piece_each("datanode", fullest.name, full_bytes, scheme),)
         )
-    if missing_bytes > free_bytes:
+    counted_bytes = (short_blocks or 0) * block_bytes
+    if counted_bytes:
         result.assumed.append(
-            f"The cluster cannot heal: {size(missing_bytes - free_bytes)} find no room, and are left out."
+            f"Each of {short_blocks:,} under-replicated blocks lacks one replica of {size(block_bytes)}."
         )
-    share = min(1.0, missing_bytes / free_bytes) if free_bytes else 0.0
-    return [replace(host, used=host.used + share * room) for host, room in zip(hosts, free, strict=True)]
+    min_bytes = max(stored_bytes + counted_bytes, full_bytes - scheme.width * surplus_bytes)
+    # The estimate if nothing has been copied from the nodes that are absent or leaving.
+    max_bytes: float = stored_bytes + leaving_bytes + sum(node.bytes("DFS Used") or mean_bytes for node in absent)
+    if short_blocks:
+        spare_count = max(1, scheme.width - scheme.data_count)
+        short_bytes = stored_bytes + short_blocks * spare_count * (block_bytes or _BLOCK_BYTES)
+        max_bytes = min(max_bytes, short_bytes) if absent or leaving else short_bytes
+    if max(max_bytes, min_bytes) <= (1 + NEGLIGIBLE_RATIO) * stored_bytes:
+        return _Data(raw_bytes=min_bytes)
+    if leaving and not counted_bytes:
+        uncopied_bytes = min(leaving_bytes, short_blocks * _BLOCK_BYTES) if short_blocks else leaving_bytes
+        raw_bytes = max(min_bytes, stored_bytes + uncopied_bytes)
+        sentence = (
+            f"The amount of data, {size(raw_bytes * scheme.data_share_ratio)}, is an estimate: the datanodes that are "
+            f"being decommissioned count with {size(uncopied_bytes)} of their listed {size(leaving_bytes)}, but the "
+            "report does not say how many bytes have been copied. The amount is at least "
+            f"{size(min_bytes * scheme.data_share_ratio)}."
+        )
+        return _Data(raw_bytes=raw_bytes, sentences=(sentence, _REMEDY), is_known=False)
+    if counted_bytes:
+        cause = "it includes one more replica of each under-replicated block, and a block may lack several"
+    else:
+        cause = "the report does not give the bytes of the missing replicas"
+    sentences = [f"The amount of data, {size(min_bytes * scheme.data_share_ratio)}, is a lower bound: {cause}."]
+    if max_bytes > (1 + NEGLIGIBLE_RATIO) * min_bytes:
+        sentences.append(f"The amount may be up to about {size(max_bytes * scheme.data_share_ratio)}.")
+    return _Data(raw_bytes=min_bytes, sentences=(*sentences, _REMEDY), is_known=False)
+
+
+def _heal(
+    result: Imported, live: Sequence[Host], restored: Sequence[Host], raw_bytes: float, scheme: Redundancy
+) -> list[Host]:
+    """Return all hosts with ``raw_bytes`` in total, as far as that fits, and account for the bytes that they receive.
+
+    The ``restored`` hosts, or else the ``live`` ones, receive them by their free space.
+    """
+    used_bytes = sum(host.used for host in live)
+    missing_bytes = raw_bytes - used_bytes
+    if missing_bytes <= 0:
+        return [*(replace(host, used=host.used * (raw_bytes / max(1, used_bytes))) for host in live), *restored]
+    result.read.append(
+        f"Replicas of {size(missing_bytes)} are missing or on nodes that are left out. They count as used."
+    )
+    hosts = [*live, *restored]
+    if len(hosts) == scheme.width:
+        piece_bytes = min(raw_bytes / scheme.width, MAX_FILL * min(host.capacity for host in hosts))
+        return [replace(host, used=piece_bytes) for host in hosts]
+    receivers = restored or live
+    free = [max(0.0, MAX_FILL * host.capacity - host.used) for host in receivers]
+    share = min(1.0, missing_bytes / sum(free)) if any(free) else 0.0
+    filled = [replace(host, used=host.used + share * room) for host, room in zip(receivers, free, strict=True)]
+    return [*live, *filled] if restored else filled
 
 
 def _blocks(path: Path) -> list[_Block]:

@@ -48,7 +48,7 @@ class Imported:
     opening: tuple[str, ...] = ()
     #: What is down or degraded in a storage cluster; None for other imports.
     present: PresentState | None = None
-    #: Why the real cluster has replicas that share a machine, which the scenario has not; empty if it has none.
+    #: If replicas may share a machine, unlike in the scenario: the sentences that replace the verdicts on losses.
     shared_replicas: str = ""
     #: The assumptions that may make the results wrong, which the command also prints as warnings.
     warnings: list[str] = field(default_factory=list)
@@ -90,9 +90,17 @@ class Imported:
     def format_loss_heading(self) -> str:
         """Return the printable heading of the verdicts on further losses in a storage cluster."""
         assert self.present is not None
+        if not self.present.has_real_amount:
+            return _printable(
+                f"What a further loss would do to {self.present.subject}, with full redundancy and the scenario's data:"
+            )
         if self.present.is_healed:
             return _printable(f"What a loss would do to {self.present.subject}:")
         return _printable(f"What a further loss would do to {self.present.subject}, once healed:")
+
+    def format_shared_replicas(self) -> list[str]:
+        """Return why there are no verdicts on losses, as printable lines."""
+        return _wrapped(self.shared_replicas, "  ", "  ")
 
     def format_warnings(self) -> list[str]:
         """Return each warning as one printable line."""

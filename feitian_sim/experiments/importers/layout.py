@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from copy import deepcopy
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NoReturn
 
 from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
 from feitian_sim.experiments.importers.imported import Imported
@@ -29,6 +29,7 @@ MAX_FILL = 0.98
 #: which is most of the use below this fill.
 _MAX_COPIES_ON_HOST = 1.2
 _MIN_FILL = 0.05
+_NO_SHARED_REPLICAS = "A layout with several replicas on one host cannot be simulated"
 #: An example that continues the scenario after its last fault.
 _FOOTER = """\
 To see the repair of a whole machine with `feitian run`, uncomment this fault. Nines are then only a bound.
@@ -100,6 +101,35 @@ def describe_assumed_rule(default: str, *, has_redundancy: bool, has_domain: boo
     )
 
 
+def describe_one_piece_each(domain_type: str, fullest_name: str, raw_bytes: float, scheme: Redundancy) -> str:
+    """Return the sentence on the amount of data if there are as many failure domains, such as hosts, as pieces."""
+    return (
+        f"The rule puts one {'shard' if scheme.is_code else 'replica'} of all data on each {domain_type}, so the fullest "
+        f"{domain_type} ({fullest_name:.60}) gives the amount of data: {size(raw_bytes * scheme.data_share_ratio)}."
+    )
+
+
+def describe_shared_replicas(host_bytes: Sequence[float], capacity_bytes: float, scheme: Redundancy, option: str) -> str:
+    """Return a warning if one host holds more than an assumed rule allows, or else "". ``option`` states the rule."""
+    used_bytes = sum(host_bytes)
+    max_bytes = _MAX_COPIES_ON_HOST * used_bytes
+    if scheme.is_code or not max(host_bytes) * scheme.width > max_bytes > _MIN_FILL * capacity_bytes:
+        return ""
+    return (
+        f"One host holds {max(host_bytes) / used_bytes:.0%} of the used bytes, more than one of {scheme.width} replicas. "
+        "Either a repair is unfinished, or your rule is not the assumed one, and a lost host may DESTROY DATA. State "
+        f"your rule with {option}."
+    )
+
+
+def refuse_shared_replicas(scheme: Redundancy, host_count: int) -> NoReturn:
+    """Raise ScenarioError for a rule that puts its replicas on fewer hosts."""
+    raise ScenarioError(
+        f"{scheme.name} on {counted(host_count, 'host')} puts several replicas on one host. {_NO_SHARED_REPLICAS}: the "
+        f"simulator needs a host for each of the {scheme.width} replicas"
+    )
+
+
 @dataclass(frozen=True, kw_only=True)
 class Shortage:
     """A rule needs more failure domains of one ``kind``, such as host, than are in service."""
@@ -112,16 +142,15 @@ class Shortage:
     out_names: tuple[str, ...]
 
     @property
-    def missing_ratio(self) -> float:
-        """The missing bytes over the stored ones, given that every domain in service has its share of all data."""
-        return self.needed_count / self.in_count - 1
+    def total_count(self) -> int:
+        """The domains, including those that are out."""
+        return self.in_count + len(self.out_names)
 
     def check_restorable(self, remedy: str) -> None:
         """Raise ScenarioError, which ends with ``remedy``, if the domains are too few even with those that are out."""
-        total = self.in_count + len(self.out_names)
-        if total < self.needed_count:
+        if self.total_count < self.needed_count:
             included = f", including the {len(self.out_names)} out of service" if self.out_names else ""
-            raise ScenarioError(f"{self._need}, but the dump has only {total}{included}: {remedy}")
+            raise ScenarioError(f"{self._need}, but the dump has only {self.total_count}{included}: {remedy}")
 
     def describe(self, *, lacks_copies: bool = True) -> str:
         """Return the state of the data, and what the scenario restores. Without ``lacks_copies``, they are misplaced."""
@@ -204,15 +233,7 @@ def storage_scenario(
     capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
     result.read.append(f"Raw capacity: {size(capacity)}, of which {size(used)} ({used / capacity:.1%}) is used.")
     if not scheme.is_code and scheme.width > len(hosts):
-        raise ScenarioError(
-            f"{scheme.name} cannot be simulated on {counted(len(hosts), 'host')}: the simulator keeps each replica on "
-            "another host"
-        )
-    fullest = max(hosts, key=lambda host: host.used)
-    if not scheme.is_code and fullest.used * scheme.width > _MAX_COPIES_ON_HOST * used > _MIN_FILL * capacity:
-        result.shared_replicas = (
-            f"one machine holds {fullest.used / used:.0%} of the used bytes, more than one of {scheme.width} replicas"
-        )
+        refuse_shared_replicas(scheme, len(hosts))
     spread = _feasible(result, hosts, scheme, spread)
     if full := [host.name for host in hosts if not host.sizes and host.used / host.capacity > MAX_FILL]:
         result.assumed.append(f"Machines that are fuller are {MAX_FILL:.0%} full: {some(full)}.")
@@ -315,7 +336,11 @@ def _feasible(result: Imported, hosts: Sequence[Host], scheme: Redundancy, sprea
     spread = {level: most for level, most in spread.items() if level == "machine" or level in result.machines[0]}
     if spread.get("machine", 1) > 1 and not scheme.is_code:
         result.assumed.append("Replicas are on distinct machines, although the rule lets them share one.")
-        result.shared_replicas = "the rule lets replicas share a machine"
+        result.shared_replicas = (
+            f"The rule lets one host hold up to {spread['machine']} of the {scheme.width} replicas of some data. "
+            f"{_NO_SHARED_REPLICAS}, so the effect of a lost host is unknown. The scenario keeps replicas on distinct "
+            "hosts, so its results hold only once your rule does too."
+        )
         spread["machine"] = 1
     racks: Counter[tuple[str, str]] = Counter()
     for row, host in zip(result.machines, hosts, strict=True):

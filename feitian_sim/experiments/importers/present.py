@@ -6,6 +6,9 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel.number_format import counted, format_quantity
 
+#: A share of the data that is too small to report. Metadata and rounding cause such differences.
+NEGLIGIBLE_RATIO = 0.01
+
 
 @dataclass(frozen=True, kw_only=True)
 class OtherDisks:
@@ -21,6 +24,18 @@ class OtherDisks:
 
 
 @dataclass(frozen=True, kw_only=True)
+class DataAmount:
+    """What is known about the amount of data in a dump. By default, the dump gives it and lacks no copy."""
+
+    sentences: tuple[str, ...] = ()
+    #: A sentence on how to state the real amount; empty if the dump gives it.
+    remedy: str = ""
+    is_lower_bound: bool = False
+    #: Whether the used bytes show that copies are missing.
+    lacks_copies: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
 class PresentState:
     """The sentences on a cluster's state. All texts may contain untrusted names."""
 
@@ -31,6 +46,8 @@ class PresentState:
     details: tuple[str, ...]
     #: False if redundancy is missing, or may be because hardware is down.
     is_healed: bool
+    #: False if the scenario's amount of data may differ from that of the healed cluster.
+    has_real_amount: bool = True
     other_disks: tuple[OtherDisks, ...] = ()
 
 
