@@ -60,7 +60,8 @@ def test_a_pasted_table_gives_the_cluster_of_its_json(text: str, tmp_path: Path)
 def test_the_table_of_an_old_release_with_its_own_bucket_type(tmp_path: Path):
     scenario = load_imported(import_text(OLD_TABLE, tmp_path, redundancy=Replication(2)), tmp_path)
     assert scenario.cluster.capacity_bytes == pytest.approx(2 * 931 * 2**30, rel=1e-3)
-    assert scenario.pangu.dataset.bytes == pytest.approx(931 * 2**30 / 2, rel=1e-3)
+    # Host b has one copy of everything. Host a has lost a disk.
+    assert scenario.pangu.dataset.bytes == pytest.approx(0.6 * 931 * 2**30, rel=1e-3)
 
 
 @pytest.mark.parametrize(

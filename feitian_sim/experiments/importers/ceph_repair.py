@@ -88,22 +88,23 @@ def heal_tree(
     if not listed_bytes:
         return DataAmount()
     unlisted = [disk for domain in domains for disk in domain.unlisted]
-    if not (is_domain_stated or unlisted):
-        capacity_bytes = sum(disk.capacity for disk in kept.values())
-        host_bytes = [domain.listed_bytes for domain in domains]
-        result.shared_replicas = describe_shared_replicas(host_bytes, capacity_bytes, scheme, "--failure-domain")
     fullest = max(domains, key=lambda domain: domain.listed_bytes)
     negligible_bytes = NEGLIGIBLE_RATIO * listed_bytes + _EMPTY_DISK_BYTES * len(kept)
     raw_bytes = scheme.width * fullest.listed_bytes
     is_short = raw_bytes > listed_bytes + negligible_bytes
-    if not is_short or result.shared_replicas:
+    # Only the fills point to a repair, and another rule than the assumed one would explain them too.
+    is_rule_in_doubt = is_short and not (is_domain_stated or unlisted)
+    if not is_short or is_rule_in_doubt:
         raw_bytes = listed_bytes
     sentences = []
     causes = [f"the dump lists no current bytes for {some(disk.name for disk in unlisted)}"] if unlisted else []
     refilling = []
     likely_bytes = 0.0
-    if result.shared_replicas:
-        causes = [f"under the assumed rule, the other hosts would lack copies that {fullest.name:.60} has"]
+    if is_rule_in_doubt:
+        causes = [f"if the assumed rule is right, the other hosts lack copies that {fullest.name:.60} has"]
+        capacity_bytes = sum(disk.capacity for disk in kept.values())
+        host_bytes = [domain.listed_bytes for domain in domains]
+        result.shared_replicas = describe_shared_replicas(host_bytes, capacity_bytes, scheme, "--failure-domain")
     elif len(domains) > scheme.width:
         refilling = _find_refilling(domains, scheme.width, negligible_bytes)
         if refilling:
@@ -156,11 +157,11 @@ def describe_lower_bound(
         f"The amount of data, {size(raw_bytes * scheme.data_share_ratio)}, is a lower bound: {'; '.join(causes)}. Only "
         "placement groups that are moving at this moment can make it too high, because they are listed twice."
     ]
-    remedy = "State the real amount, which `ceph df` lists as STORED, with --data."
     if likely_bytes > (1 + NEGLIGIBLE_RATIO) * raw_bytes:
         likely = size(likely_bytes * scheme.data_share_ratio)
         sentences.append(f"If no copy has been rebuilt yet, the amount is about {likely}.")
-    return DataAmount(sentences=tuple(sentences), remedy=remedy, is_lower_bound=True)
+    sentences.append("State the real amount, which `ceph df` lists as STORED, with --data.")
+    return DataAmount(sentences=tuple(sentences), is_lower_bound=True)
 
 
 def _list_domains(
@@ -189,10 +190,10 @@ def _has_complete_domain(domains: Sequence[_Domain], fullest: _Domain) -> bool:
 
 def _describe_shortfalls(domains: Sequence[_Domain], piece_bytes: float) -> str:
     shortfalls = [
-        f"{domain.name:.40} ({format_quantity(round(1 - domain.kept_bytes / piece_bytes, 2), 'ratio')})"
+        f"{format_quantity(round(1 - domain.kept_bytes / piece_bytes, 2), 'ratio')} of the data to {domain.name:.40}"
         for domain in domains
     ]
-    return f"A repair is unfinished: a share of the data is still to be copied to {some(shortfalls)}."
+    return f"Under this rule, a repair is unfinished. It has yet to copy {some(shortfalls)}."
 
 
 def _compute_group_shares(weights: Floats, width: int) -> Floats:
@@ -231,7 +232,13 @@ def _estimate_unlisted(domains: Sequence[_Domain], width: int) -> tuple[float, f
     """Return the share of all copies that the unlisted OSDs held, and the relative error that this gives the data."""
     balanced, hashed = np.maximum(1e-9, _compute_listed_shares(domains, width).sum(axis=1) / width).tolist()
     listed_ratio = min(1.0, (balanced + hashed) / 2)
-    deviation = math.sqrt((1 - listed_ratio) * listed_ratio / (width * _count_groups(domains, width)))
+    group_count = _count_groups(domains, width)
+    deviation = math.sqrt((1 - listed_ratio) * listed_ratio / (width * group_count))
+    # A balancer narrows the scatter of the unlisted OSDs as it does that of the others.
+    loads = np.array([(disk.used or 0.0) / (disk.weight * disk.reweight) for domain in domains for disk in domain.kept])
+    hashed_scatter = loads.mean() * math.sqrt(len(loads) / (width * group_count))
+    if loads.std() < hashed_scatter:
+        deviation *= float(loads.std() / hashed_scatter)
     return 1 - listed_ratio, (abs(balanced - hashed) / 2 + _MAX_SCATTER * deviation) / listed_ratio
 
 

@@ -110,7 +110,7 @@ def describe_state(
         )
         if is_degraded and pool.scheme.fewest_fatal == 2:
             details.append("A degraded group of this pool has no redundancy left: one more lost disk can DESTROY DATA.")
-    details += [*amount.sentences, amount.remedy] if amount.remedy else amount.sentences
+    details += amount.sentences
     has_real_amount = not amount.is_lower_bound and (overfull is None or overfull.fill_ratio <= MAX_FILL)
     if fill_ratio is not None and has_real_amount:
         details.append(f"The disks are {describe_fill(fill_ratio)} on average{'' if is_healed else ', once healed'}.")

@@ -367,11 +367,11 @@ def _count_data(
         )
     min_bytes = max(stored_bytes + counted_bytes, full_bytes - scheme.width * surplus_bytes)
     # The estimate if nothing has been copied from the nodes that are absent or leaving.
-    max_bytes: float = stored_bytes + leaving_bytes + sum(node.bytes("DFS Used") or mean_bytes for node in absent)
+    absent_bytes = sum(node.bytes("DFS Used") or mean_bytes for node in absent)
     if short_blocks:
-        spare_count = max(1, scheme.width - scheme.data_count)
-        short_bytes = stored_bytes + short_blocks * spare_count * (block_bytes or _BLOCK_BYTES)
-        max_bytes = min(max_bytes, short_bytes) if absent or leaving else short_bytes
+        short_bytes = short_blocks * max(1, scheme.width - scheme.data_count) * (block_bytes or _BLOCK_BYTES)
+        absent_bytes = min(absent_bytes, short_bytes) if absent or leaving else short_bytes
+    max_bytes = stored_bytes + leaving_bytes + absent_bytes
     if max(max_bytes, min_bytes) <= (1 + NEGLIGIBLE_RATIO) * stored_bytes:
         return _Data(raw_bytes=min_bytes)
     if leaving and not counted_bytes:

@@ -125,8 +125,8 @@ def describe_shared_replicas(host_bytes: Sequence[float], capacity_bytes: float,
 def refuse_shared_replicas(scheme: Redundancy, host_count: int) -> NoReturn:
     """Raise ScenarioError for a rule that puts its replicas on fewer hosts."""
     raise ScenarioError(
-        f"{scheme.name} on {counted(host_count, 'host')} puts several replicas on one host. {_NO_SHARED_REPLICAS}: the "
-        f"simulator needs a host for each of the {scheme.width} replicas"
+        f"{_NO_SHARED_REPLICAS}: the rule puts {scheme.width} replicas on the {counted(host_count, 'host')} of the dump, "
+        "and the simulator needs a host for each replica"
     )
 
 

@@ -28,8 +28,6 @@ class DataAmount:
     """What is known about the amount of data in a dump. By default, the dump gives it and lacks no copy."""
 
     sentences: tuple[str, ...] = ()
-    #: A sentence on how to state the real amount; empty if the dump gives it.
-    remedy: str = ""
     is_lower_bound: bool = False
     #: Whether the used bytes show that copies are missing.
     lacks_copies: bool = False

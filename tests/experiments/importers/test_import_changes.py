@@ -40,7 +40,10 @@ LEAVING = format_node(9, 2, "Decommission in progress")
         pytest.param("Under replicated blocks: 0", DEAD, True, 10, id="healed-long-ago"),
         pytest.param("Under replicated blocks: 10000", LEAVING, True, 11, id="half-decommissioned"),
         pytest.param("Under replicated blocks: 20000\nMissing blocks: 10000", DEAD, True, 11, id="half-lost"),
-        pytest.param("Under replicated blocks: 20000", DEAD, False, 12, id="no-block-size"),
+        pytest.param("Under replicated blocks: 20000", DEAD, False, 10, id="no-block-size-is-a-lower-bound"),
+        pytest.param("Under replicated blocks: 0", LEAVING, True, 12, id="decommissioning-not-yet-counted"),
+        pytest.param("Under replicated blocks: 0\nLow redundancy block groups: 10000", DEAD, True, 11, id="coded"),
+        pytest.param("Under replicated blocks: 0\nPending deletion blocks: 10000", "", True, 9, id="surplus"),
         pytest.param("Under replicated blocks: 0", format_node(9, 2, "In maintenance"), True, 12, id="maintenance"),
     ],
 )

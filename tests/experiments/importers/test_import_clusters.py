@@ -268,8 +268,9 @@ def test_hdfs_keeps_the_nodes_in_service_with_their_racks(imported: Import):
     assert (scenario.cluster.capacity_bytes, scenario.cluster.disk_count) == (28 * 10**12, 8)
     assert scenario.cluster.rack_names == ("a-r1", "r2", "b-r1", "default-rack")
     assert scenario.cluster.zone_names == ("a", "b", "no-zone")
-    # The report counts no under-replicated blocks, so all data of the three nodes that are left out is still to come.
-    assert scenario.pangu.dataset.bytes == pytest.approx(14e12 / 3)
+    # The report counts no under-replicated blocks. The two nodes that are leaving or paused count with their listed
+    # bytes. Those of the dead node may have been replaced.
+    assert scenario.pangu.dataset.bytes == pytest.approx(12e12 / 3)
 
 
 def test_one_datanode_can_keep_one_replica(imported: Import):

@@ -146,7 +146,7 @@ def test_a_tree_names_its_disks_that_are_down_or_out(screen: Screen) -> None:
     assert re.search(r"down \(osd\.0\).* out \(osd\.3\)", find_line(text, "Present state"))
     assert "down (osd.2)" in find_line(text, "Elsewhere")
     assert "24 disks" in find_line(text, "Present state")
-    assert "once healed" in find_line(text, "loss would do", "22 disks")
+    assert "full redundancy" in find_line(text, "loss would do", "22 disks")
 
 
 def test_the_opening_sentences_come_before_the_present_state(screen: Screen) -> None:
@@ -172,8 +172,8 @@ def test_hdfs_opens_with_dead_nodes_and_unhealthy_blocks(screen: Screen, under_r
     )
     assert "dead (ada)" in find_line(text, "Present state", "5 datanodes")
     assert read_count(find_line(text, "under-replicated"), "(?:missing or )?under-replicated") == under_replicated
-    assert read_count(find_line(text, "missing"), "missing") == missing
-    assert ("once healed" in text) == bool(under_replicated)
+    assert read_count(find_line(text, "missing", "block"), "missing") == missing
+    assert ("lower bound" in text) == bool(under_replicated)
 
 
 @pytest.mark.slow
