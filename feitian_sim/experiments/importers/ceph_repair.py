@@ -124,7 +124,9 @@ def heal_tree(
                 f"{raw_bytes / listed_bytes - 1:.1%} to the others."
             )
         elif not causes:
-            result.assumed.append("No repair is in progress. A tree omits missing copies, which would add to the data.")
+            result.assumed.append(
+                "No repair is in progress. A tree omits missing copies, so during one the amount of data is a lower bound."
+            )
     elif _has_complete_domain(domains, fullest):
         causes = []
         if is_short:

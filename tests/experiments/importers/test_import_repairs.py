@@ -1,4 +1,4 @@
-"""A dump that was taken during a repair, drain or refill gives the amount of data, or a lower bound that is called one."""
+"""A dump that was taken during a repair, drain or refill gives the amount of data, or a stated lower bound."""
 
 from __future__ import annotations
 

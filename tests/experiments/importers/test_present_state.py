@@ -146,7 +146,7 @@ def test_a_tree_names_its_disks_that_are_down_or_out(screen: Screen) -> None:
     assert re.search(r"down \(osd\.0\).* out \(osd\.3\)", find_line(text, "Present state"))
     assert "down (osd.2)" in find_line(text, "Elsewhere")
     assert "24 disks" in find_line(text, "Present state")
-    assert "full redundancy" in find_line(text, "loss would do", "22 disks")
+    assert "once healed" in find_line(text, "loss would do", "22 disks")
 
 
 def test_the_opening_sentences_come_before_the_present_state(screen: Screen) -> None:
