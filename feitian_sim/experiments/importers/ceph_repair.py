@@ -125,7 +125,7 @@ def heal_tree(
             )
         elif not causes:
             result.assumed.append(
-                "No repair is in progress. A tree omits missing copies, so during one the amount of data is a lower bound."
+                "No repair is in progress. If one is, the amount of data is a lower bound: a tree omits missing copies."
             )
     elif _has_complete_domain(domains, fullest):
         causes = []
