@@ -172,8 +172,8 @@ def test_hdfs_opens_with_dead_nodes_and_unhealthy_blocks(screen: Screen, under_r
     )
     assert "dead (ada)" in find_line(text, "Present state", "5 datanodes")
     assert read_count(find_line(text, "under-replicated"), "(?:missing or )?under-replicated") == under_replicated
-    assert read_count(find_line(text, "missing"), "missing") == missing
-    assert ("once healed" in text) == bool(under_replicated)
+    assert read_count(find_line(text, "missing", "block"), "missing") == missing
+    assert ("lower bound" in text) == bool(under_replicated)
 
 
 @pytest.mark.slow
