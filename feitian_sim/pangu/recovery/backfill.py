@@ -2,9 +2,10 @@
 
 A *backfill* copies the chunks or stripes of one group to one new disk, one at a time; each such copy is a *step*. It
 first takes a slot of the group's primary, and keeps it while it waits for a slot of the target. Each disk has slots for
-sending and as many for receiving. Groups with fewer copies left go first, and moves go last. After each step a backfill
-gives its slots up if a more urgent one waits for them. A group with several new disks fills one after the other. Source:
-Ceph, doc/dev/osd_internals/backfill_reservation.rst.
+sending and as many for receiving. Groups with fewer copies left go first, and moves go last; among equals, the seed
+decides, since Ceph takes them in another order each time. After each step a backfill gives its slots up if a more urgent
+one waits for them. A group with several new disks fills one after the other. Source: Ceph,
+doc/dev/osd_internals/backfill_reservation.rst.
 
 The caller plans all backfills again whenever the cluster changes. It then repeats :func:`take_step`, and calls
 :func:`end_step` when that copy has ended or could not start. These two also run in the compiled copy loop.
@@ -196,9 +197,9 @@ def plan_backfills(
     for name in ("primary_disk", "primary_server", "target_disk", "target_server"):
         np.add.at(queues["taken"], backfills[name][has_started], 1)
     queues["taken"][[_READY, _CLUSTER]] += np.count_nonzero(has_started)
-    # Equally urgent groups ask in an order that is arbitrary, but the same in each plan.
+    # Equally urgent groups ask in an order that follows from the seed, and is the same in each plan of a run.
     waiting = np.flatnonzero(~is_later & ~has_started)
-    turns = mixed(groups[waiting], np.zeros(1, dtype=np.int64))
+    turns = mixed(np.array([~group_map.cluster.shape.seed]), groups[waiting])
     _request_all(backfills, queues, waiting[np.lexsort((turns, backfills["urgency"][waiting]))])
     return BackfillPlan(steps, backfills, queues, running)
 

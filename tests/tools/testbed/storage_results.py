@@ -30,6 +30,8 @@ from tests.tools.testbed.system import write_offered_load
 MODELS = ("explicit", "batched")
 #: A prediction is the mean of so many runs, unless the load is open.
 _RUNS = 2
+#: A validation of Ceph judges the mean of so many runs, since the seed decides the order of its backfills.
+_BACKFILL_RUNS = 5
 #: A time holds within so many seconds.
 TOLERANCE_S = 3.0
 #: A published scenario runs so many times as long as its repair has taken.
@@ -71,7 +73,7 @@ class StorageResults:
             write_offered_load(self.folder / OFFERED_LOAD, draw_requests(self.folder / "scenario.yaml", self.experiment))
         latencies: dict[str, list[dict[str, float]]] = {}
         for model in reversed(MODELS):
-            runs = simulate(self.folder / "scenario.yaml", self.experiment, model)
+            runs = simulate(self.folder / "scenario.yaml", self.experiment, model, _count_runs(self.experiment))
             timelines = [build_timeline(run, EVENT_S) for run in runs]
             latencies[model] = list(map(_measure_simulated_latencies, runs, timelines))
             self._latencies.write_text(json.dumps(latencies) + "\n")
@@ -128,13 +130,15 @@ class StorageResults:
             shutil.copyfile(self.folder / GROUP_MAP, path.with_name(group_map))
         scenario = experiment.build_scenario(path.stem, group_map)
         results.write_yaml(path, scenario)
-        comparisons = compare(measured, [build_timeline(run, EVENT_S) for run in simulate(path, experiment, "explicit")])
+        runs = _BACKFILL_RUNS if experiment.system == "ceph" else _count_runs(experiment)
+        timelines = [build_timeline(run, EVENT_S) for run in simulate(path, experiment, "explicit", runs)]
+        comparisons = compare(measured, timelines)
         # The time until 99 % stands for these.
         comparisons = {name: each for name, each in comparisons.items() if name not in ("repair-rate", "repair-tail")}
         version = results.read_version(self._recording)
         hardware = "hard disks" if experiment.disk == "hdd" else "slow links"
         question = f"How do {experiment.servers} servers of {version} on {hardware} recover from a {experiment.event}?"
-        scenario |= {"question": question, "runs": _count_runs(experiment)}
+        scenario |= {"question": question, "runs": runs}
         results.write_validation(
             path, scenario, self._recording, [(comparison, quantity, {}) for quantity, comparison in comparisons.items()]
         )
@@ -145,9 +149,8 @@ def _count_runs(experiment: Experiment) -> int:
     return 1 if experiment.rate_per_s else _RUNS
 
 
-def simulate(scenario: Path, experiment: Experiment, model: str) -> list[Tables]:
+def simulate(scenario: Path, experiment: Experiment, model: str, runs: int) -> list[Tables]:
     """Return the facts of the runs that ``feitian validate`` would make."""
-    runs = _count_runs(experiment)
     loaded = load(scenario, [f"runs={runs}", f"pangu.model={model}"])
     return [_simulate_repair(build(loaded, run), experiment) for run in range(runs)]
 

@@ -205,7 +205,7 @@ def test_the_real_clients_get_the_requests_that_the_prediction_simulates(tmp_pat
     count = 30
     offered = read_offered_load(tmp_path / OFFERED_LOAD)[:count]
 
-    (tables,) = simulate(scenario, experiment, "explicit")
+    (tables,) = simulate(scenario, experiment, "explicit", runs=1)
     reads = rows(tables.columns("pangu.operation"), op="read")
     order = np.argsort(reads["start_s"])[:count]
     assert [request.start_s for request in offered] == pytest.approx(reads["start_s"][order], abs=1e-4)
