@@ -46,6 +46,20 @@ class ListedGroups:
     after: Mapping[Change, npt.NDArray[np.int32]]
     has_added_machines: bool
 
+    def __eq__(self, other: object) -> bool:
+        """Two loads of one file are equal, so that their scenarios are."""
+        return (
+            isinstance(other, ListedGroups)
+            and (self.path, self.names, self.has_added_machines) == (other.path, other.names, other.has_added_machines)
+            and np.array_equal(self.objects, other.objects)
+            and np.array_equal(self.start, other.start)
+            and self.after.keys() == other.after.keys()
+            and all(np.array_equal(disks, other.after[change]) for change, disks in self.after.items())
+        )
+
+    def __hash__(self) -> int:
+        return hash(self.path)
+
     def __deepcopy__(self, _memo: object) -> ListedGroups:
         return self
 
