@@ -115,11 +115,29 @@ def find_basis(model: type[BaseModel], name: str) -> Basis:
     return next((marker for marker in model.model_fields[name].metadata if isinstance(marker, Basis)), Basis.ASSUMED)
 
 
+def _read_preset(name: str) -> dict[str, Any]:
+    return parse(PRESETS[name].read_text(encoding="utf-8"), name)[0].data if name in PRESETS else {}
+
+
 @cache
 def read_preset_bases(name: str) -> dict[str, Basis]:
     """Return what the values of a preset rest on, by key, for those that are not assumed."""
-    data = parse(PRESETS[name].read_text(encoding="utf-8"), name)[0].data if name in PRESETS else {}
-    return {key: Basis(basis) for key, basis in data.get("x-basis", {}).items()}
+    return {key: Basis(basis) for key, basis in _read_preset(name).get("x-basis", {}).items()}
+
+
+@dataclass(frozen=True, slots=True)
+class PresetAssumptions:
+    """What a preset assumes about its product, and how to change that. Each is empty, or lacks its last full stop."""
+
+    version: str = ""
+    logs_on_hard_disks: str = ""
+    logs_on_ssds: str = ""
+
+
+@cache
+def read_preset_assumptions(name: str) -> PresetAssumptions:
+    """Return the sentences that the preset ``name`` has for the screen; none if there is no such preset."""
+    return PresetAssumptions(**_read_preset(name).get("x-assumptions", {}))
 
 
 def list_settings(loaded: Loaded, preset_keys: Mapping[str, str]) -> list[Setting]:

@@ -79,6 +79,8 @@ class Loaded:
     policies: tuple[OwnPart, ...] = ()
     #: The plain data after ``extends`` and ``--set``, as written.
     data: Mapping[str, Any] = field(default_factory=dict)
+    #: The preset that it extends, also through other files; empty if none. That preset may extend another.
+    preset: str = field(default="", kw_only=True)
     #: The keys that it takes from presets, each with the name of its preset.
     preset_keys: dict[str, str] = field(default_factory=dict, kw_only=True)
     #: ``file:line`` of each fault; empty for one that is not written in a file.
@@ -362,6 +364,7 @@ def _checked(
         unchecked=unchecked,
         policies=own,
         data=source.data,
+        preset=source.preset,
         preset_keys={
             dotted(key): position.file.removeprefix(PRESET_FILE)
             for key, position in source.values.items()

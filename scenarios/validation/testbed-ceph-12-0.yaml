@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../feitian.schema.json
-extends: ceph
+extends: ceph-16
 name: testbed-ceph-12-0
 duration: 400s
 cluster:
@@ -36,9 +36,5 @@ validation:
     recording: {file: testbed-ceph-12-0.csv, quantity: repair-rate}
     tolerance: 25%
     source: ceph version 16.2.15
-    known_gap:
-      simulated: 1745kB/s
-      reason: >-
-        The recording was made at a load average of 18 on two cores, and without Ceph's map of groups. Repeated at a load average of
-        4, Ceph repaired 1.52 MB/s, and the model with its map 1.64 MB/s. The rest is not explained; the testbed's queues of 256 kB
-        are not the cause, since queues of 40 kB gave 1.49 MB/s.
+    # The simulated rate is near the upper end of the tolerance. The recording was made at a load average of 18 on two cores, and
+    # without Ceph's map of groups. Repeated at a load average of 4, Ceph repaired 1.52 MB/s, and the model with its map 1.64 MB/s.

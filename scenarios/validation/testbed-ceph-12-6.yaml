@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../feitian.schema.json
-extends: ceph
+extends: ceph-16
 name: testbed-ceph-12-6
 duration: 300s
 cluster:

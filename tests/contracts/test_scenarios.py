@@ -66,7 +66,7 @@ def _assert_resolving_is_idempotent(source: Loaded, text: str) -> None:
     assert json.dumps(again.resolved_data()) == resolved
     assert again.config_hash == source.config_hash
     messages = sorted(warning.message for warning in again.warnings)
-    if re.search(r"(?m)^extends: (ceph|hdfs|minio)$", text):
+    if re.search(r"(?m)^extends: (ceph|ceph-16|hdfs|minio)$", text):
         # A preset's keys that have no effect are not reported. In the resolved text they are the scenario's own.
         messages = [message for message in messages if "no effect" not in message]
     assert messages == sorted(warning.message for warning in source.warnings)

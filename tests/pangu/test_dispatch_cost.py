@@ -105,7 +105,7 @@ def test_small_objects_do_not_pay_the_cost_of_a_chunk(model: str):
 
 
 SMALL_IN_CEPH = """
-extends: ceph
+extends: ceph-16
 name: small-objects-in-ceph
 duration: 3m
 cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1}}

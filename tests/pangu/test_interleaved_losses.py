@@ -13,7 +13,7 @@ from feitian_sim.scenario import build, load_text
 
 #: Every stripe has a piece on each of the 11 hosts, and loses four.
 SCENARIO = """
-extends: ceph
+extends: ceph-16
 name: undecodable
 duration: 40s
 cluster: {racks: 11, machines_per_rack: 1, machine: {disks: 1}}

@@ -10,7 +10,7 @@ from tests.support.utilisation import list_shown_keys
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 CEPH = """
-extends: ceph
+extends: ceph-16
 name: six-osds
 duration: 6m
 cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1}}

@@ -91,7 +91,7 @@ def test_a_new_kind_of_study_needs_no_printer_and_no_template(tmp_path, monkeypa
         assert "It takes &lt;b&gt;42&lt;/b&gt; s." in html
 
 
-@pytest.mark.parametrize("presets", [(), ("minio",), ("ceph",)])
+@pytest.mark.parametrize("presets", [(), ("minio",), ("ceph-nvme",), ("ceph",)])
 @pytest.mark.parametrize("is_batched", [False, True])
 def test_a_prediction_is_claimed_only_for_the_preset_and_the_model_that_were_tested(presets, is_batched):
     (row,) = describe_evidence(["pangu.time_at_risk_s"], Setup(presets, is_batched, has_incident=True)).rows

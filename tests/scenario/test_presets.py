@@ -22,7 +22,7 @@ def test_a_preset_loads_without_warnings_of_its_own_and_says_what_it_leaves_out(
     assert "Not reproduced:" in PRESETS[preset].read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("preset", ["ceph", "ceph-nvme", "hdfs", "minio"])
+@pytest.mark.parametrize("preset", ["ceph", "ceph-16", "ceph-nvme", "hdfs", "minio"])
 def test_the_batched_model_does_not_warn_of_the_keys_of_a_preset(preset: str):
     warnings = load(preset, "pangu.model=batched", "cluster.racks=12").warnings
     assert [warning.message for warning in warnings if "leaves out" in warning.message] == []
@@ -38,6 +38,12 @@ def test_a_key_of_the_user_that_has_no_effect_still_gets_its_warning():
         ("ceph", "replicas-3", 2),
         ("ceph", "replicas-2", 1),
         ("ceph", "replicas-1", 1),
+        ("ceph", "replicas-4", 2),
+        ("ceph", "replicas-5", 3),
+        ("ceph", "replicas-6", 3),
+        ("ceph-16", "replicas-7", 4),
+        ("ceph-nvme", "replicas-8", 4),
+        ("ceph", "rs-2-6", 3),
         ("ceph", "rs-4-2", 5),
         ("ceph", "rs-2-1", 2),
         ("hdfs", "replicas-3", 1),
@@ -50,14 +56,12 @@ def test_the_minimum_of_a_write_follows_the_scheme_as_in_the_product(preset: str
 
 @pytest.mark.parametrize("count", ["0", "3", "7", "most"])
 def test_a_minimum_outside_the_scheme_is_an_error_at_its_position(count: str):
-    with pytest.raises(ScenarioProblems, match=r"scenario:4:41: pangu.min_pieces: .* expected 4 to 6, k or k\+1"):
+    with pytest.raises(ScenarioProblems, match=r"scenario:4:41: pangu.min_pieces: .* expected 4 to 6, k, k\+1 or ceph"):
         load_text(f"{CLUSTER}pangu: {{redundancy: rs-4-2, min_pieces: {count}}}")
 
 
 def test_an_unknown_preset_lists_the_known_ones():
-    with pytest.raises(
-        ScenarioProblems, match=r"1:10: there is no preset or file 'gluster' \(presets: ceph, ceph-nvme, "
-    ):
+    with pytest.raises(ScenarioProblems, match=r"1:10: there is no preset or file 'gluster' \(presets: ceph, ceph-16, "):
         load("gluster")
 
 

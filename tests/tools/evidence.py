@@ -166,7 +166,7 @@ def _observe_experiment(name: str, files: StorageResults) -> Iterator[Observatio
                 kind=classify(KINDS, metrics[quantity], has_incident=not quantity.endswith("-before")),
                 class_="recorded",
                 ratio=(comparison.predicted or 0.0) / comparison.measured if comparison.measured else None,
-                preset=experiment.system,
+                preset=experiment.preset,
                 is_loaded=experiment.load != "none",
             )
 

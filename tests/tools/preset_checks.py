@@ -81,6 +81,7 @@ _MONITORING: Node = {
 }
 _SCENARIOS: dict[str, Node] = {
     "ceph": _STORAGE,
+    "ceph-16": _STORAGE,
     "ceph-nvme": _STORAGE,
     "etcd": _COORDINATION,
     "gfs": _STORAGE,

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.answer.text import describe_cluster, describe_redundancy, name_placement
 from feitian_sim.experiments.assessment.model import Setup
+from feitian_sim.experiments.settings import read_preset_assumptions
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.kernel import SECOND
@@ -43,7 +44,17 @@ def describe_setup(loaded: Loaded) -> Setup:
         prices=_describe_prices(cluster),
         throttle=_describe_throttle(cluster, pangu, backfills=loaded.create_policy("pangu.placement").backfills),
         repair_wait=_describe_repair_wait(cluster, pangu),
+        product=_describe_product(loaded.preset, cluster, pangu),
     )
+
+
+def _describe_product(preset: str, cluster: ClusterConfig, pangu: PanguConfig) -> str:
+    """Return sentences on the version and the logs of the preset's product, without the last full stop."""
+    assumptions = read_preset_assumptions(preset)
+    sentences = [assumptions.version]
+    if any(disk.commit_seek_ns for disk in _list_disks(cluster)):
+        sentences.append(assumptions.logs_on_hard_disks if pangu.commit_seeks else assumptions.logs_on_ssds)
+    return ". ".join(filter(None, sentences))
 
 
 def _describe_hardware(cluster: ClusterConfig) -> str:

@@ -16,7 +16,14 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.experiments.importers.ceph_damage import Damage
-from feitian_sim.experiments.importers.ceph_layout import UNKNOWN_SIZE, Disk, Layout, lay_out_report, lay_out_tree
+from feitian_sim.experiments.importers.ceph_layout import (
+    UNKNOWN_SIZE,
+    Disk,
+    Layout,
+    lay_out_report,
+    lay_out_tree,
+    read_major_version,
+)
 from feitian_sim.experiments.importers.ceph_map import (
     MAX_DEPTH,
     MAX_DISK_GROUPS,
@@ -56,6 +63,7 @@ from feitian_sim.experiments.importers.layout import (
     Shortage,
     Usage,
     describe_assumed_rule,
+    read_preset_config,
     refuse_shared_replicas,
     size,
     some,
@@ -75,6 +83,8 @@ _COMMANDS = "`ceph report`, `ceph osd df tree` or `ceph osd tree`"
 _TIB = 1 << 40
 #: Source: Ceph, ``osd_recovery_sleep_hybrid``.
 _HYBRID_PAUSE = "25ms"
+#: The first release whose default scheduler is mClock, which does not pause after an object.
+_QUINCY = 17
 #: The fill of a cluster whose dump has none.
 _ASSUMED_FILL = 0.5
 
@@ -191,9 +201,10 @@ def import_ceph(
         result.assumed.append(f"Hosts with hard and solid-state disks have only their commonest medium: {some(mixed)}.")
     placement = {"kind": "crush", "groups": layout.pools[0].groups, "balancer": layout.has_balancer}
     result.comments["pangu.placement"] = "Chunks are hashed to placement groups, and those to disks by the CRUSH map."
-    preset_name = "ceph-nvme" if all(host.solid_state for host in hosts) else "ceph"
+    preset_name = _choose_preset(report, hosts, result)
     storage_scenario(result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage)
     _account_for_logs([disk for disk in kept.values() if not disk.solid_state], result)
+    _account_for_min_size(min_pieces, result)
     pangu = result.scenario["pangu"]
     if data_bytes is not None:
         pangu["dataset"]["bytes"] = format_size(data_bytes)
@@ -429,20 +440,52 @@ def _list_records(buckets: dict[int, _Bucket], disks: dict[int, Disk], take: Tak
     return {number: record for number, record in records.items() if record.items}, root
 
 
+def _choose_preset(report: Field, hosts: Sequence[Host], result: Imported) -> str:
+    """Return the preset for the version of the report, or else for a current version, and account for it."""
+    major = read_major_version(report)
+    if all(host.solid_state for host in hosts):
+        return "ceph-nvme"
+    if major is None:
+        result.assumed.append(
+            f"The dump has no version, so Ceph {_QUINCY} or later is assumed, whose scheduler mClock does not pause "
+            "repairs. For an older version, write `extends: ceph-16`."
+        )
+        return "ceph"
+    if major < _QUINCY:
+        result.read.append(f"The report is of Ceph {major}, whose default scheduler WPQ pauses after each object.")
+        return "ceph-16"
+    result.read.append(f"The report is of Ceph {major}, whose default scheduler mClock does not pause repairs.")
+    return "ceph"
+
+
 def _account_for_logs(hard_disks: Sequence[Disk], result: Imported) -> None:
-    """If most hard disks have their log on an SSD, turn off the seeks to it, and shorten the pause of repairs."""
+    """If most hard disks have their log on an SSD, turn off the seeks to it, and shorten any pause of repairs."""
+    pangu = result.scenario["pangu"]
+    has_pause = read_preset_config(result.scenario["extends"], pangu["redundancy"]).repair.dispatch_cost > 0
     hybrids = sum(disk.has_log_on_ssd for disk in hard_disks)
     if 2 * hybrids > len(hard_disks):
-        result.scenario["pangu"]["commit_seeks"] = 0
-        result.scenario["pangu"].setdefault("repair", {})["dispatch_cost"] = _HYBRID_PAUSE
+        pangu["commit_seeks"] = 0
+        pause = ""
+        if has_pause:
+            pangu.setdefault("repair", {})["dispatch_cost"] = _HYBRID_PAUSE
+            pause = f", and repair pauses {_HYBRID_PAUSE} after each object"
         result.read.append(
-            f"{hybrids:,} of {len(hard_disks):,} hard disks have their log on an SSD, so commits do not seek, "
-            f"and repair pauses {_HYBRID_PAUSE} after each object."
+            f"{hybrids:,} of {len(hard_disks):,} hard disks have their log on an SSD, so commits do not seek{pause}."
         )
     elif hard_disks:
+        pause = f" and pangu.repair.dispatch_cost to {_HYBRID_PAUSE}" if has_pause else ""
         result.assumed.append(
-            "Each hard disk holds its own log. If that is on an SSD, set pangu.commit_seeks to 0 and "
-            f"pangu.repair.dispatch_cost to {_HYBRID_PAUSE}."
+            f"Each hard disk holds its own log. If that is on an SSD, set pangu.commit_seeks to 0{pause}."
+        )
+
+
+def _account_for_min_size(min_size: int | None, result: Imported) -> None:
+    """State the ``min_size`` of the scenario if the dump has none."""
+    if min_size is None:
+        preset = read_preset_config(result.scenario["extends"], result.scenario["pangu"]["redundancy"])
+        result.assumed.append(
+            f"min_size is Ceph's default: a group needs {preset.min_pieces} of {preset.scheme.width} pieces to serve "
+            "requests (pangu.min_pieces)."
         )
 
 

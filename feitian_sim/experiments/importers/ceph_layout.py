@@ -343,14 +343,19 @@ def _heal_pools(
     return raw_bytes
 
 
+def read_major_version(report: Field) -> int | None:
+    """Return the first number of a report's version; None without a report, or if that has no such number."""
+    major = str(report["version"].value).partition(".")[0]
+    return int(major) if major.isdecimal() and len(major) < 4 else None
+
+
 def _infer_balancer(report: Field, pools: Sequence[PoolRecord]) -> tuple[bool, str]:
     """Return whether a balancer runs, and the reason to assume that."""
     if any(pool.upmaps or pool.weights for pool in pools):
         return True, "the map has upmaps or a weight set"
     if report["osdmap"]["pg_upmap_items"]:
         return False, "these pools have neither upmaps nor a weight set"
-    major = str(report["version"].value).partition(".")[0]
-    if major.isdecimal() and len(major) < 4 and int(major) >= _OCTOPUS:
+    if (read_major_version(report) or 0) >= _OCTOPUS:
         return True, "that is the default since Octopus"
     return False, "the dump does not say that it is of Octopus or later"
 

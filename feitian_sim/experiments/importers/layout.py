@@ -211,6 +211,15 @@ def list_machines(hosts: Sequence[Host], result: Imported) -> None:
         result.assumed.append("The links between zones have the default latency, bandwidth and price (cluster.zones).")
 
 
+def _read_preset_keys(preset_name: str, redundancy: str) -> dict[str, Any]:
+    return {**read_extended(PRESETS[preset_name])[0].data["pangu"], "redundancy": redundancy}
+
+
+def read_preset_config(preset_name: str, redundancy: str) -> PanguConfig:
+    """Return the settings that a preset gives Pangu under the redundancy scheme of that name."""
+    return PanguConfig.model_validate(_read_preset_keys(preset_name, redundancy))
+
+
 def storage_scenario(
     result: Imported,
     name: str,
@@ -252,7 +261,7 @@ def storage_scenario(
         "see `feitian import fio`). Cores, memory and the network are the defaults."
     )
     result.assumed.append(f"Timeouts, the write path and the limits of repair are those of the preset {preset_name}.")
-    preset_keys = read_extended(PRESETS[preset_name])[0].data["pangu"] | {"redundancy": scheme.name}
+    preset_keys = _read_preset_keys(preset_name, scheme.name)
     preset = PanguConfig.model_validate(preset_keys)
     settings: dict[str, Any] = {}
     if (

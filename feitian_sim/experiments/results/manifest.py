@@ -182,7 +182,7 @@ def describe_file(path: Path) -> dict[str, Any]:
 class Setup:
     """What decides which evidence covers a study."""
 
-    #: The presets that its scenario extends.
+    #: The preset that its scenario extends, if any, without those that the preset extends in turn.
     presets: Sequence[str] = ()
     #: Whether any variant uses a batched model, and whether any has a fault or a planned change.
     is_batched: bool = False

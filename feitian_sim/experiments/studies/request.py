@@ -108,6 +108,7 @@ class Provenance(BaseModel):
     fault_lines: tuple[str, ...] = ()
     #: See :class:`.study.Study`. The copy of the scenario has its presets merged in.
     preset_keys: dict[str, str] = {}
+    preset: str = ""
 
 
 class StudyRequest(BaseModel):

@@ -71,7 +71,9 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
         replaced = warn_of_replaced_overrides(study.base.scenario, request.overrides, study.axes)
         study = replace(study, diagnostics=(*study.diagnostics, *unused, *fixed, *replaced))
     else:
-        study = replace(study, diagnostics=request.provenance.diagnostics)
+        # The stored copy of the scenario has its preset merged in.
+        variants = {point: replace(loaded, preset=request.provenance.preset) for point, loaded in study.variants.items()}
+        study = replace(study, variants=variants, diagnostics=request.provenance.diagnostics)
     identity = StudyIdentity.of(request, study)
     if stored and identity.has_same_code(stored) and not identity.has_same_study(stored):
         raise EnvironmentFailure(
@@ -143,6 +145,7 @@ class _Runner:
             diagnostics=study.diagnostics,
             fault_lines=base.fault_lines,
             preset_keys=base.preset_keys,
+            preset=base.preset,
         )
         #: The variant of each task so far, by the task's folder.
         self._variants: dict[Path, str] = {}
@@ -358,7 +361,7 @@ class _Runner:
     def _describe_setup(self, study: Study) -> Setup:
         scenarios = [variant.scenario for variant in study.variants.values()]
         return Setup(
-            presets=sorted({*self._provenance.preset_keys.values()}),
+            presets=[self._provenance.preset] if self._provenance.preset else [],
             is_batched=self._kind.injects_incidents or any(map(list_batched, scenarios)),
             has_incident=self._kind.injects_incidents
             or any(scenario.faults or scenario.operations for scenario in scenarios),

@@ -49,6 +49,8 @@ from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 
 #: A minimum of pieces, relative to the data pieces.
 _SPARE = r"^k(?: ?\+ ?(\d{1,2}))?$"
+#: The value of ``min_pieces`` that follows the scheme as the default of Ceph's ``min_size`` does.
+_CEPH_MIN_SIZE = "ceph"
 #: The placement policies that checks draw. Those that map groups of chunks have the most logic of their own.
 _PLACEMENTS = IfDefault(
     *("rack-spread", "random", "hdfs", "copyset", "two-choices", "available-space", "tiered", "node-group", "cell"),
@@ -742,17 +744,18 @@ class PanguConfig(StrictModel):
     coding: CodingConfig = Field(default_factory=CodingConfig, description="When and how fast data is coded.")
     min_pieces: Annotated[
         int | None,
-        IfDefault("k", "k+1"),
-        WithJsonSchema({"type": ["integer", "string", "null"], "minimum": 1, "pattern": _SPARE}),
+        IfDefault("k", "k+1", _CEPH_MIN_SIZE),
+        WithJsonSchema({"type": ["integer", "string", "null"], "minimum": 1, "pattern": f"{_SPARE}|^{_CEPH_MIN_SIZE}$"}),
     ] = Field(
         default=None,
         description="Fewest replicas, or pieces of a stripe, with which a write succeeds if there is no place for "
         "more; repair adds the others later. Not for logs and random access files (count). If stated, a chunk or "
         "stripe with fewer live ones also blocks its reads, under every placement policy. So does new data whose "
         "computed location has fewer, as under crush and rendezvous. It can also be "
-        "k, the data pieces (1 with replicas), or k+1, which stays below all pieces; default: all. Source: "
-        "the platform's design; Ceph's min_size is k+1.",
-        examples=[2, "k", "k+1"],
+        "k, the data pieces (1 with replicas), k+1, which stays below all pieces, or ceph, which is half of the "
+        "replicas, rounded up, and k+1 under a code; default: all. Source: the platform's design; Ceph's "
+        "osd_pool_default_min_size.",
+        examples=[2, "k", "k+1", _CEPH_MIN_SIZE],
     )
     allocation_unit: Annotated[Size, IfDefault("512B", "4KiB")] = Field(
         default=written("1B"),
@@ -922,13 +925,15 @@ class PanguConfig(StrictModel):
             return None
         name = info.data["redundancy"]
         scheme = _scheme_from(name) if name else Replication(info.data["replicas"])
+        if given == _CEPH_MIN_SIZE:
+            given = "k+1" if scheme.is_code else scheme.width - scheme.width // 2
         if isinstance(given, str) and (spare := re.fullmatch(_SPARE, given)):
             return max(scheme.data_count, min(scheme.width - 1, scheme.data_count + int(spare[1] or 0)))
         count: int = 0 if isinstance(given, str) else validate(given)
         if not scheme.data_count <= count <= scheme.width:
             raise ValueError(
                 f"{scheme.name} has {scheme.width} pieces and needs {scheme.data_count} to read: expected "
-                f"{scheme.data_count} to {scheme.width}, k or k+1; found {given!r}"
+                f"{scheme.data_count} to {scheme.width}, k, k+1 or ceph; found {given!r}"
             )
         return count
 

@@ -75,4 +75,6 @@ def extended(
         reason = Problem(place, f"the file that this one extends has problems: {name}", KEY)
         raise ScenarioProblems([*problems, reason, *error.problems]) from None
     apply_layer(base, source, platform_model())
+    if name in PRESETS:
+        base.preset = name
     return base, found + problems

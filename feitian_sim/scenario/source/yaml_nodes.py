@@ -30,6 +30,8 @@ class Source:
     keys: dict[KeyPath, Position] = field(default_factory=dict)
     #: The start position of each value.
     values: dict[KeyPath, Position] = field(default_factory=dict)
+    #: The preset that it extends, also through other files; empty if none. That preset may extend another.
+    preset: str = ""
 
     def key(self, path: KeyPath) -> Position:
         """Return the position of the key at ``path``, falling back to its nearest ancestor."""

@@ -1,4 +1,4 @@
-extends: ceph
+extends: ceph-16
 name: blocks-ignore-code
 duration: 6s
 cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 6, disk: ssd-1tb, nic: 25Gbit/s}}

@@ -1,4 +1,4 @@
-extends: ceph
+extends: ceph-16
 name: ceph-groups-repair-in-parallel
 duration: 2h
 cluster: {racks: 10, machines_per_rack: 1, machine: {disks: 12, nic: 25Gbit/s}}

@@ -1,4 +1,4 @@
-extends: ceph
+extends: ceph-16
 name: crush
 duration: 2d
 sample_every: 1h

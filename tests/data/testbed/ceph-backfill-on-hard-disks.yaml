@@ -1,7 +1,7 @@
 # Measured on Ceph 16.2.15 with BlueStore on the testbed's hard disks, and with this map of groups: the copies lasted
 # 146 s, and before the kill the median write took 47 ms and the median read 16 ms. An earlier run, whose map was not
 # kept, gave 153 s and 54 ms.
-extends: ceph
+extends: ceph-16
 name: ceph-backfill-on-hard-disks
 duration: 255s
 cluster:

@@ -2,7 +2,7 @@
 # order of arrival. Disks, pause and arrivals are five times slower than life, so that the servers' CPU did not count.
 # Measured once each for osd_max_backfills 1 and 4: during repair p50 was 111 and 181 ms, and p99 704 and 1,962 ms. The
 # copies lasted 215 and 165 s. cluster.sharing of the preset was chosen after this measurement.
-extends: ceph
+extends: ceph-16
 name: ceph-reads-behind-backfills
 duration: 360s
 cluster:

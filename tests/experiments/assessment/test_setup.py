@@ -53,10 +53,10 @@ def load_preset(folder: Path, preset: str, *overrides: str) -> Loaded:
     ("preset", "overrides", "phrases"),
     [
         # 4 MiB in 100.4 ms. The delay is 10 min, and a machine is dead after 23.2 s.
-        ("ceph", (), ("42 MB/s", "100 ms after each 4.19 MB", "4 seeks", "10 min after a disk", "10.4 min after a mach")),
+        ("ceph-16", (), ("42 MB/s", "100 ms after each 4.19 MB", "4 seeks", "10 min after a disk", "10.4 min after a")),
         # A piece has half of each object.
-        ("ceph", ("pangu.redundancy=rs-2-2",), ("21 MB/s", "100 ms after each 2.1 MB")),
-        ("ceph", ("pangu.repair={dispatch_cost: 0s, map_interval: 0s}",), ("as fast as the disks and the network",)),
+        ("ceph-16", ("pangu.redundancy=rs-2-2",), ("21 MB/s", "100 ms after each 2.1 MB")),
+        ("ceph", (), ("as fast as the disks and the network",)),
         # One block of 128 MiB in each heartbeat of 3 s. A machine is dead after 630 s, at the next scan of every 300 s.
         ("hdfs", ("pangu.dataset.file_size=1GiB",), ("sending server", "45 MB/s", "every 3 s", "10.5 min to 15.5 min")),
         # 64 MiB take 1.34 s at 50 MB/s, and 1.9 s more. A fifth of the 20 disks is 4.
@@ -71,6 +71,27 @@ def test_the_throttle_has_what_limits_a_repair_and_the_wait_before_it(
     line = f"{setup.throttle}. {setup.repair_wait}"
     assert [phrase for phrase in phrases if phrase not in line] == []
     assert "GB/s" not in line
+
+
+@pytest.mark.parametrize(
+    ("preset", "overrides", "phrases"),
+    [
+        ("ceph", (), ("assumes Ceph 17", "mClock", "extends: ceph-16", "be on the hard disks", "commit_seeks=0")),
+        ("ceph", ("pangu.commit_seeks=0",), ("assumes Ceph 17", "be on SSDs", "commit_seeks=2")),
+        # No key is left of the preset ceph-16 itself.
+        ("ceph-16", ("pangu.repair.dispatch_cost=25ms", "pangu.commit_seeks=0"), ("assumes Ceph 16", "be on SSDs")),
+        ("ceph-nvme", (), ("assumes Ceph 17", "logs on SSDs")),
+    ],
+)
+def test_a_preset_of_ceph_names_its_version_and_logs_and_how_to_change_them(
+    tmp_path: Path, preset: str, overrides: tuple[str, ...], phrases: tuple[str, ...]
+) -> None:
+    product = describe_setup(load_preset(tmp_path, preset, *overrides)).product
+    assert [phrase for phrase in phrases if phrase not in product] == []
+
+
+def test_another_product_names_no_version(tmp_path: Path) -> None:
+    assert describe_setup(load_preset(tmp_path, "hdfs")).product == ""
 
 
 def test_unequal_machines_have_their_own_slots_and_prices(tmp_path: Path) -> None:

@@ -479,7 +479,7 @@ def test_the_blocks_of_datanodes_give_their_mean_size(imported: Import):
 @pytest.mark.slow
 @pytest.mark.parametrize(("pool", "pause_ns"), [("big", 100_000_000), ("fast", 0)])
 def test_only_a_pool_on_hard_disks_pauses_after_each_object(imported: Import, pool: str, pause_ns: int):
-    assert imported("ceph", report(), "--pool", pool).pangu.repair.dispatch_cost == pause_ns
+    assert imported("ceph", report() | {"version": "16.2.15"}, "--pool", pool).pangu.repair.dispatch_cost == pause_ns
 
 
 @pytest.mark.slow
@@ -494,7 +494,7 @@ def test_a_coded_pool_keeps_its_stripe_unit(imported: Import):
 @pytest.mark.parametrize(("rotational", "costs"), [("0", (0, 25_000_000)), ("1", (2, 100_000_000))])
 def test_a_log_on_an_ssd_spares_seeks_and_shortens_the_pause(imported: Import, rotational: str, costs: tuple[int, int]):
     metadata = [{"id": number, "journal_rotational": rotational} for number in range(36)]
-    pangu = imported("ceph", report() | {"osd_metadata": metadata}).pangu
+    pangu = imported("ceph", report() | {"version": "16.2.15", "osd_metadata": metadata}).pangu
     assert (pangu.commit_seeks, pangu.repair.dispatch_cost) == costs
 
 

@@ -46,7 +46,7 @@ pangu:
 faults: [{kind: disk-fail, at: 1m, target: {disk: r3/m1/d2}}]
 """
 PLACEMENT_GROUPS = """
-extends: ceph
+extends: ceph-16
 name: placement-groups
 duration: 2d
 sample_every: 1h

@@ -18,7 +18,7 @@ from tests.support.layouts import compute_usable_tb, list_survival
 pytestmark = pytest.mark.slow
 
 POOL = """\
-extends: ceph
+extends: ceph-16
 name: pool
 duration: 30d
 sample_every: 1d
@@ -27,7 +27,7 @@ pangu: {model: batched, redundancy: rs-4-2, max_pieces: 400000, dataset: {fill: 
 faults: [{kind: disk-fail, at: 1m, replace_after: null, target: {disk: r0/m0/d0}}]
 """
 GROWTH = """\
-extends: ceph
+extends: ceph-16
 name: growth
 duration: 2h
 cluster: {racks: 13, machines_per_rack: 1, machine: {disks: 24, disk: {capacity: 10GB}}}
@@ -39,7 +39,7 @@ pangu:
 operations: [{kind: machine-add, at: 1m, target: {rack: r12}}]
 """
 SMALL = """\
-extends: ceph
+extends: ceph-16
 name: balancer
 duration: 1h
 cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 4, disk: {preset: hdd-2tb, capacity: 1TB}}}

@@ -12,7 +12,7 @@ from feitian_sim.scenario import build, load, load_text
 MODELS = ("explicit", "batched")
 #: Two of five hosts are down, so 3 of the 10 triples of hosts have one replica left. No repair ends.
 SCENARIO = """
-extends: ceph
+extends: ceph-16
 name: inactive-groups
 duration: 30s
 sample_every: 5s
@@ -127,7 +127,7 @@ def test_requests_continue_as_repair_restores_the_minimum(model: str):
 
 
 THREE_SILENT = """
-extends: ceph
+extends: ceph-16
 name: three-silent
 duration: 70s
 cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1, disk: ssd-1tb}}

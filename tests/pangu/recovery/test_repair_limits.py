@@ -44,7 +44,7 @@ def test_the_nic_is_shown_if_one_copy_saturates_the_only_target(model: str) -> N
 @both_models
 def test_the_pause_after_each_object_is_named(model: str) -> None:
     """16 objects pause for 1.6 s, and cross the NIC in 0.54 s."""
-    assert "pangu.repair.dispatch_cost" in list_shown_keys(run_three(model, REPLACED, preset="ceph"), "repair")
+    assert "pangu.repair.dispatch_cost" in list_shown_keys(run_three(model, REPLACED, preset="ceph-16"), "repair")
 
 
 @pytest.mark.slow

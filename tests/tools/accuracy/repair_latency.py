@@ -29,7 +29,7 @@ _MAX_REQUESTS = 1000
 _MIN_REPAIR_S = 20
 #: Chunks are enlarged until the repair has at most so many copies, which decide the cost of the explicit model.
 _MAX_COPIES = 400
-#: The preset ``ceph`` pauses after each object of this size.
+#: The preset ``ceph-16`` pauses after each object of this size.
 _OBJECT_BYTES = 4 * MIB
 
 
@@ -154,7 +154,7 @@ def _draw_repair(random: Random, *, has_classes: bool) -> Node:
         pace = _draw_pace(random, rate, compute_service_s(requests))
         loads.append(load | {"start": f"{start_s}s", "limit": _MAX_REQUESTS} | pace)
     duration_s = math.ceil(start_s + delay_s + 8 * repair_s)
-    return ({"extends": "ceph"} if is_ceph else {}) | {
+    return ({"extends": "ceph-16"} if is_ceph else {}) | {
         "name": WITH_CLASSES if has_classes else WITHOUT_CLASSES,
         "seed": random.randrange(1000),
         "duration": f"{duration_s}s",

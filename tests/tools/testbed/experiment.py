@@ -144,6 +144,11 @@ class Experiment:
         return 1 if self.system == "ceph" and self.racks == 1 else self.servers // self.racks
 
     @property
+    def preset(self) -> str:
+        """The preset for the version that the testbed installs."""
+        return "ceph-16" if self.system == "ceph" else self.system
+
+    @property
     def width(self) -> int:
         """The replicas or pieces of an object."""
         return sum(map(int, self.redundancy.split("-")[1:]))
@@ -207,7 +212,7 @@ class Experiment:
             pangu["heartbeat"] = {"timeout": f"{2 * HDFS_RECHECK_S + 30}s"}
         racks = self.servers // self._machines_per_rack
         scenario: dict[str, Any] = {
-            "extends": self.system,
+            "extends": self.preset,
             "name": name,
             "duration": f"{self.duration_s}s",
             "cluster": {

@@ -13,7 +13,7 @@ pangu:
   # These drives do not seek.
   commit_seeks: 0
   repair:
-    # osd_recovery_sleep_ssd.
+    # No version pauses on these drives (osd_recovery_sleep_ssd).
     dispatch_cost: 0s
     # Offsets the class of repairs, so that a copy shares a link equally with a client's
     # TCP connection.
@@ -33,3 +33,8 @@ kuafu:
 x-basis:
   pangu.block_file.write_cpu: fitted
   kuafu.cpu_per_message: fitted
+# What `feitian import` and `feitian assess` say beside the times of repairs.
+x-assumptions:
+  version: >-
+    The preset ceph-nvme assumes Ceph 17, with data and logs on SSDs. It also serves for other
+    versions, since neither mClock nor WPQ pauses a repair on SSDs

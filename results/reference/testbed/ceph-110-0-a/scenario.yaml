@@ -1,4 +1,4 @@
-extends: ceph
+extends: ceph-16
 name: ceph-110-0-a
 duration: 720s
 cluster:

@@ -1,4 +1,4 @@
-extends: ceph
+extends: ceph-16
 name: ceph-111-3-b
 duration: 720s
 cluster:
