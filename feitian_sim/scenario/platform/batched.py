@@ -459,7 +459,7 @@ class BatchedRuns:
             datacenter.machine(name).switch_off("not added yet")
         cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
-            mean_load = MeanLoad(datacenter, cell, self._config.repair.weight)
+            mean_load = MeanLoad(datacenter, cell, self._config)
             spread_loads = partial(mean_load.expect, demands(loads, self._config, datacenter))
             spread_loads()
             if follows_servers:

@@ -21,6 +21,7 @@ from feitian_sim.pangu.batched.arrays import Floats, Ints, Numbers
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, compute_interrupted_ratio
 from feitian_sim.pangu.batched.copies.state import DOWN, HEAD, NO_LINK, READ, UP, WRITE, ClientLoad
+from feitian_sim.pangu.config.cell import PanguConfig
 
 #: The part of each link is estimated from about this many requests, which gives an error of 7 %.
 _MEMORY = 200
@@ -38,6 +39,8 @@ class Demand:
     rate: float
     accesses: float
     small: float
+    #: The accesses that are syncs.
+    syncs: float
     size_bytes: float
     #: The bytes of one transfer from or to a disk.
     piece_bytes: float
@@ -55,12 +58,12 @@ def _sum_in_order(values: Floats) -> float:
 
 
 class MeanLoad:
-    """The mean load of clients on the links of ``cell``. ``copy_weight``: ``pangu.repair.weight``."""
+    """The mean load of clients on the links of ``cell``."""
 
-    def __init__(self, datacenter: DataCenter, cell: BatchedCell, copy_weight: float) -> None:
+    def __init__(self, datacenter: DataCenter, cell: BatchedCell, pangu: PanguConfig) -> None:
         self._cell = cell
         self._network = datacenter.network
-        self._copy_weight = copy_weight
+        self._copy_weight = pangu.repair.weight
         copies = cell.scheduler.copies
         configs = [disk.config for disk in cell.disks]
         count = len(self._network.links.capacity)
@@ -68,6 +71,13 @@ class MeanLoad:
         self.heads = np.maximum(copies.disk_links[:, READ], copies.disk_links[:, HEAD])
         self._writes = np.where(copies.disk_links[:, HEAD] == NO_LINK, copies.disk_links[:, WRITE], self.heads)
         self._seek_ns = np.array([config.seek for config in configs], dtype=np.float64)
+        self._sync_ns = np.array(
+            [
+                0 if config.nonvolatile_cache else config.sync_latency + pangu.commit_seeks * config.commit_seek_ns
+                for config in configs
+            ],
+            dtype=np.float64,
+        )
         self._byte_ns = np.array([8e9 / config.read_bandwidth for config in configs])
         self._server_of = cell.table.arrays.server_of[:-1]
         self._disk_counts = np.bincount(self._server_of, minlength=cell.view.count)
@@ -172,7 +182,7 @@ class MeanLoad:
         bytes_per_s = np.zeros(len(capacity))
         for demand in active:
             rate = demand.rate / max(1, int(disks.sum()))
-            seeks_ns = demand.accesses * self._seek_ns
+            seeks_ns = (demand.accesses - demand.syncs) * self._seek_ns + demand.syncs * self._sync_ns
             transfer_ns = demand.size_bytes * self._byte_ns
             on_disks[BUSY_NS] += rate * (seeks_ns + transfer_ns)
             queue_ns = rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))

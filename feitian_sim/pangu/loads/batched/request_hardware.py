@@ -60,7 +60,8 @@ def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, data
         accesses, small, size_bytes = disk_work(load, file_size, config, datacenter.network.disk_piece_bytes)
         is_read = load.kind == "read"
         # Every other access of a write is a sync.
-        piece_bytes = size_bytes / (accesses if is_read else accesses / 2)
+        syncs = 0.0 if is_read else accesses / 2
+        piece_bytes = size_bytes / (accesses - syncs)
         # A replica is forwarded along a pipeline, while the client itself sends each piece of a code.
         forwarded_ratio = 0.0 if config.scheme.is_code else 1 - 1 / config.scheme.width
         result.append(
@@ -70,6 +71,7 @@ def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, data
                 else _estimate_rate(load, accesses, size_bytes, config, datacenter),
                 accesses=accesses,
                 small=small,
+                syncs=syncs,
                 size_bytes=size_bytes,
                 piece_bytes=piece_bytes,
                 sent_bytes=size_bytes if is_read else size_bytes * forwarded_ratio,
@@ -135,7 +137,7 @@ class RequestHardware:
         self._cell = cell
         self._config = config
         self._keepalive_ns = kuafu.keepalive
-        self.mean = MeanLoad(datacenter, cell, config.repair.weight)
+        self.mean = MeanLoad(datacenter, cell, config)
         cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = allocate_traffic(datacenter, cell, config, kuafu, loads)
         links = datacenter.network.links
