@@ -1,7 +1,8 @@
-"""Times the repairs of a level beside closed loads, whose rate is a result of the repair and not known in advance.
+"""Times the repairs of a level beside the requests of the scenario's loads.
 
-Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. The longest repair is
-then simulated again beside requests, as in a run. The others keep their proportion to it.
+Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. That mean knows neither
+caches nor hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again
+beside requests, as in a run. The others keep their proportion to it.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
         for name, loss in losses.items()
         if loss.outcome in (RepairOutcome.REPAIRED, RepairOutcome.MISPLACED) and loss.rebuilt_bytes
     }
-    if not _count_closed_clients(design) or not repaired:
+    if not simulated_loads(design.loaded.scenario) or not repaired:
         return tuple(losses.values())
     name = max(repaired, key=lambda name: repaired[name].at_risk_s)
     longest = repaired[name]

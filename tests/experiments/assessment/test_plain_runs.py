@@ -74,6 +74,32 @@ def test_a_heavy_row_of_a_code_waits_for_clients_when_it_writes(tmp_path: Path, 
     assert sum(time_last_machines(loaded, 14_000)) == pytest.approx(sum(time_last_machines(loaded, 10**9)), rel=0.08)
 
 
+def load_small_coded_writes(folder: Path) -> Loaded:
+    cluster = {"racks": 11, "machines_per_rack": 1, "machine": {"disks": 2, "disk": {"capacity": "120GB"}}}
+    pangu = {"redundancy": "rs-4-2", "coding": {"on_write": True}, "chunk_size": "16MB", "dataset": {"fill": "10%"}}
+    writes = {"kind": "write", "file_size": "250kB", "arrival": {"kind": "poisson", "rate": "63/s"}}
+    return load_scenario(folder, cluster, pangu | {"heartbeat": {"timeout": "10s"}}, writes)
+
+
+def test_the_mean_of_small_writes_slows_a_repair_as_their_requests_do(tmp_path: Path) -> None:
+    """With all requests, the repair takes 293 to 308 s."""
+    assert time_last_machines(load_small_coded_writes(tmp_path), None) == pytest.approx([300] * 4, rel=0.06)
+
+
+def test_open_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_path: Path) -> None:
+    """The cache holds all data. Without it, these reads would keep the disks 60 % busy."""
+    cluster = {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1, "disk": {"capacity": "100GB"}}}
+    pangu = {"dataset": {"fill": "30%"}, "page_cache": "64GB", "heartbeat": {"timeout": "10s"}}
+    reads = {"kind": "read", "read_size": "64kB", "arrival": {"kind": "poisson", "rate": "300/s"}}
+
+    def time_worst_repair(*loads: dict[str, Any]) -> float:
+        loaded = load_scenario(tmp_path, cluster, pangu, *loads)
+        assessment = assess(Design(loaded), describe_assumptions(loaded, "rack"), [Section.INCIDENTS], ["rack"])
+        return max(loss.at_risk_s for loss in assessment.incidents["rack"])
+
+    assert time_worst_repair(reads) == pytest.approx(time_worst_repair(), rel=0.1)
+
+
 @pytest.mark.parametrize(("placement", "racks", "disks"), [("node-group", 30, 1), ("hdfs", 60, 4)])
 def test_the_only_sources_of_two_replicas_are_not_crowded_by_chance(
     tmp_path: Path, placement: str, racks: int, disks: int
