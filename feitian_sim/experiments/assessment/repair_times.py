@@ -1,7 +1,7 @@
 """Times the repairs of a level beside the requests of the scenario's loads.
 
 Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. That mean knows neither
-caches nor hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again
+hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again
 beside requests, as in a run. The others keep their proportion to it.
 """
 

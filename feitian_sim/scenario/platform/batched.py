@@ -10,7 +10,7 @@ import gc
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
@@ -46,13 +46,14 @@ from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
 from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
 from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
-from feitian_sim.pangu.loads.batched.request_hardware import demands
+from feitian_sim.pangu.loads.batched.request_hardware import create_caches, demands, subtract_cache_hits
 from feitian_sim.pangu.loads.batched.request_progress import RequestProgress
 from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
+from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
@@ -441,6 +442,10 @@ class BatchedRuns:
             gc.collect(0)
         return at_risk_s
 
+    @cached_property
+    def _caches(self) -> SteadyCaches | None:
+        return create_caches(self._loads.values(), self._config, self.layout)
+
     def _start_alone(
         self,
         sim: Simulation,
@@ -460,7 +465,9 @@ class BatchedRuns:
         cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
             mean_load = MeanLoad(datacenter, cell, self._config)
-            spread_loads = partial(mean_load.expect, demands(loads, self._config, datacenter))
+            all_demands = zip(demands(loads, self._config, datacenter), loads.values(), strict=True)
+            misses = [subtract_cache_hits(demand, load, self._caches) for demand, load in all_demands]
+            spread_loads = partial(mean_load.expect, misses)
             spread_loads()
             if follows_servers:
                 cell.after_change.append(spread_loads)

@@ -97,7 +97,10 @@ def test_open_reads_that_hit_the_cache_do_not_slow_the_repair_of_the_table(tmp_p
         assessment = assess(Design(loaded), describe_assumptions(loaded, "rack"), [Section.INCIDENTS], ["rack"])
         return max(loss.at_risk_s for loss in assessment.incidents["rack"])
 
-    assert time_worst_repair(reads) == pytest.approx(time_worst_repair(), rel=0.1)
+    idle_s = time_worst_repair()
+    assert time_worst_repair(reads) == pytest.approx(idle_s, rel=0.1)
+    # The probes of the annual probability have only the mean load.
+    assert max(time_last_machines(load_scenario(tmp_path, cluster, pangu, reads), None)) == pytest.approx(idle_s, rel=0.1)
 
 
 @pytest.mark.parametrize(("placement", "racks", "disks"), [("node-group", 30, 1), ("hdfs", 60, 4)])

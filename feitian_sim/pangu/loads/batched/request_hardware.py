@@ -8,7 +8,8 @@ or the share of its class.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 
 import numpy as np
 
@@ -28,6 +29,7 @@ from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
 from feitian_sim.pangu.batched.requests.speed_changes import rescale_links
 from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
+from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.batched.backlogs import Backlogs
@@ -44,6 +46,7 @@ from feitian_sim.pangu.loads.batched.mean_load import (
 )
 from feitian_sim.pangu.loads.batched.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
 from feitian_sim.pangu.loads.batched.request_loads import count_stripe_chunks, disk_work
+from feitian_sim.pangu.loads.cache_demand import estimate_demand
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
 
@@ -81,6 +84,26 @@ def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, data
             )
         )
     return result
+
+
+def create_caches(loads: Iterable[ReadLoad | WriteLoad], config: PanguConfig, layout: Layout) -> SteadyCaches | None:
+    """Return the page caches of the servers under these loads; None if ``pangu.page_cache`` is off."""
+    if not config.page_cache:
+        return None
+    loads = list(loads)
+    sizes = np.zeros(0, dtype=np.int64)
+    if any(isinstance(load, ReadLoad) and load.over == "dataset" for load in loads):
+        file_count, sample_sizes = layout.estimate_real_sizes(config, layout.file_sizes(config))
+        sizes = np.resize(sample_sizes, file_count)
+    capacity_bytes = config.page_cache * int(np.count_nonzero(layout.view.disks[layout.view.alive]))
+    return SteadyCaches(config, capacity_bytes, sizes, [estimate_demand(load, sizes) for load in loads])
+
+
+def subtract_cache_hits(demand: Demand, load: ReadLoad | WriteLoad, caches: SteadyCaches | None) -> Demand:
+    """Return the part of a load's demand that misses the page caches."""
+    if caches is None or not isinstance(load, ReadLoad) or load.over != "dataset" or load.traffic_class == "background":
+        return demand
+    return replace(demand, rate=demand.rate * (1 - caches.hit_ratio))
 
 
 def _estimate_rate(
