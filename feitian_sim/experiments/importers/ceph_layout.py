@@ -148,6 +148,8 @@ def lay_out_report(
         crush_map = replace(pools[0].crush_map, device_ids=tuple(kept))
         record = pools[0].record.model_copy(update={"raw_bytes": total_bytes, "upmaps": {}})
         return _fit_fills(reported.buckets, MappedPool.create(record, crush_map), list(kept.values()), result)
+    if has_balancer and is_real:
+        pools = [pool.adopt_deviation(reported.buckets) if pool.record.id in used_ids else pool for pool in pools]
     records = [
         pool.record.model_copy(update={"raw_bytes": float(round(own_bytes))})
         for pool, own_bytes, is_used in zip(pools, raw_bytes, are_used, strict=True)
@@ -156,6 +158,8 @@ def lay_out_report(
     _account_for_pools(records, [pool.record.name for pool in pools if pool.record.id not in used_ids], result)
     state = "on" if has_balancer else "off"
     result.assumed.append(f"The balancer is {state} (pangu.placement.balancer): {reason}.")
+    if has_balancer and is_real:
+        _account_for_deviation(records[0], result)
     capacities = np.array([disk.capacity for disk in kept.values()])
     is_exact = is_confirmed or (is_real and (excess is None or bool(reported.errors)))
     is_even = not total_bytes or (has_balancer and not is_real)
@@ -248,6 +252,9 @@ def _fit_fills(buckets: Mapping[int, BucketRecord], pool: MappedPool, disks: Seq
             f"Hashing cannot explain the fills of {names}, so a backfill is unfinished. Runs start from the listed "
             "fills, and capacity is that after the backfill."
         )
+    elif has_balancer:
+        fitted = fitted.adopt_deviation(buckets)
+        _account_for_deviation(fitted.record, result)
     counts = fitted.count_groups()
     group_bytes = float(used.sum()) / max(1, int(counts.sum()))
     errors = np.abs(counts * group_bytes - used)
@@ -358,6 +365,13 @@ def _infer_balancer(report: Field, pools: Sequence[PoolRecord]) -> tuple[bool, s
     if (read_major_version(report) or 0) >= _OCTOPUS:
         return True, "that is the default since Octopus"
     return False, "the dump does not say that it is of Octopus or later"
+
+
+def _account_for_deviation(record: PoolRecord, result: Imported) -> None:
+    evenness = "as even as whole placement groups allow"
+    if record.max_deviation:
+        evenness = f"within {record.max_deviation:g} placement groups of their share"
+    result.assumed.append(f"After a change, the balancer leaves the disks as it has left them today: {evenness}.")
 
 
 def _account_for_pools(records: Sequence[PoolRecord], other_names: Sequence[str], result: Imported) -> None:

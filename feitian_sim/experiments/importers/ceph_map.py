@@ -6,7 +6,7 @@ import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import nullcontext, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar, get_args
 
 import numpy as np
@@ -27,7 +27,7 @@ from feitian_sim.pangu.crush.map_file import (
     list_rule_problems,
     list_tree_problems,
 )
-from feitian_sim.pangu.crush.upmaps import apply_upmaps, balance, list_upmaps
+from feitian_sim.pangu.crush.upmaps import apply_upmaps, balance, list_upmaps, measure_deviation
 from feitian_sim.pangu.placement.cluster_map import compute_piece_shares, sum_by_disk
 
 #: A CRUSH weight of 1 TiB.
@@ -177,6 +177,16 @@ class MappedPool:
         for group, source, target in list_upmaps(self.disks, disks).tolist():
             upmaps.setdefault(group, []).append((device_ids[source], device_ids[target]))
         return MappedPool(self.record.model_copy(update={"upmaps": upmaps}), self.crush_map, disks)
+
+    def adopt_deviation(self, buckets: Mapping[int, BucketRecord]) -> MappedPool:
+        """Return the pool with the balancer's tolerance that its groups show, on the tree ``buckets``."""
+        pool = self.record.create_pool()
+        # The balancer aims at the CRUSH weights, not at a weight set.
+        shares = replace(self.crush_map, buckets=list_buckets(buckets, None)).compute_shares(pool)
+        if not shares.any():
+            return self
+        deviation = measure_deviation(self.disks, shares, self.crush_map.derive_constraints(pool))
+        return replace(self, record=self.record.model_copy(update={"max_deviation": round(deviation, 2)}))
 
 
 class ReportedMap:

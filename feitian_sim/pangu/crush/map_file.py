@@ -19,6 +19,7 @@ from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.kernel.settings.value_errors import format_value_error
 from feitian_sim.pangu.crush.algorithm import Ints
 from feitian_sim.pangu.crush.crush_map import Bucket, CrushMap, Operation, Pool, Step
+from feitian_sim.pangu.crush.upmaps import MAX_DEVIATION
 
 SUFFIX = ".json"
 MAX_GROUPS = 1 << 24
@@ -61,7 +62,7 @@ class PoolRecord(_Record):
     """A pool. ``raw_bytes``: what it takes on all disks when it is healed.
 
     ``weights``: by bucket, the weight set that replaces the weights of its items. ``upmaps``: by group, the pairs of a
-    device and its replacement.
+    device and its replacement. ``max_deviation``: the groups above or below a disk's share at which the balancer stops.
     """
 
     id: int = Field(ge=0, lt=1 << 31)
@@ -73,6 +74,7 @@ class PoolRecord(_Record):
     raw_bytes: float = Field(ge=0, le=1e30)
     weights: dict[_BucketId, list[_Weight]] = {}
     upmaps: dict[Annotated[int, Field(ge=0)], Annotated[list[tuple[_DeviceId, _DeviceId]], Field(max_length=128)]] = {}
+    max_deviation: float = Field(default=MAX_DEVIATION, ge=0)
 
     def create_pool(self) -> Pool:
         """Return the pool as CRUSH needs it."""

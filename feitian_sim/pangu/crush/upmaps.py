@@ -117,6 +117,19 @@ def balance(hashed: Disks, disks: Disks, shares: Floats, constraints: Constraint
     return balancing.disks
 
 
+def measure_deviation(disks: Disks, shares: Floats, constraints: Constraints) -> float:
+    """Return the ``max_deviation`` that a balancer has left in ``disks``: the most groups above a disk's share.
+
+    Groups that no legal move takes off a disk do not count, such as those of a small host that the rule needs. Nor do
+    disks below their share, which limit no capacity and may be filling.
+    """
+    counts = np.bincount(disks.ravel() + 1, minlength=len(shares) + 1)[1:]
+    even_disks = balance(disks, disks, shares, constraints, 0.0)
+    even_counts = np.bincount(even_disks.ravel() + 1, minlength=len(shares) + 1)[1:]
+    excess = counts - np.maximum(even_counts, shares / shares.sum() * counts.sum())
+    return max(0.0, float(excess.max()))
+
+
 def _count_others(disks: Disks, constraints: Constraints, group: int, place: int, level: int, target: int) -> int:
     """Return the pieces of a group, apart from that in ``place``, in the domain of ``target``."""
     count = 0

@@ -301,7 +301,12 @@ class ClusterMap(ABC):
         """Return ``disks`` after the moves of the balancer, if there is one."""
         if not self.shape.has_balancer or not members.any():
             return disks
-        return balance(hashed, disks, self.compute_shares(members), self.constraints, MAX_DEVIATION)
+        return balance(hashed, disks, self.compute_shares(members), self.constraints, self.max_deviation)
+
+    @property
+    def max_deviation(self) -> float:
+        """The groups above or below a disk's share at which the balancer stops."""
+        return MAX_DEVIATION
 
 
 def compute_piece_shares(disks: Servers, slots: Ints | None) -> Floats:

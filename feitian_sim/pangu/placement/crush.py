@@ -39,8 +39,8 @@ class CrushPlacement(HashedGroupsPlacement):
     balancer: bool = Field(
         default=True,
         description="Whether pieces of groups are remapped, at the start and after growth, until each disk is within 5 "
-        "groups of its share, where the rule allows it; default true. Source: Ceph, whose balancer is on since version "
-        "15, and upmap_max_deviation.",
+        "groups of its share, or as near as in an imported map, where the rule allows it; default true. Source: Ceph, "
+        "whose balancer is on since version 15, and upmap_max_deviation.",
     )
     attempts: int = Field(
         default=1000,

@@ -9,7 +9,8 @@ the number of groups, or ``balancer``  the real one                 only the bal
 the redundancy or the spread           generated, on the real tree  only the balancer's
 =====================================  ===========================  ============================================
 
-If the tree has no buckets for a level of the new spread, it is generated too.
+If the tree has no buckets for a level of the new spread, it is generated too. The balancer always has the tolerance of
+the imported layout, so that no variant gains or loses capacity by another balancer.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ import numpy as np
 
 from feitian_sim.pangu.crush.crush_map import DEVICE, CrushMap, Pool, Step
 from feitian_sim.pangu.crush.map_file import ImportedPools, PoolRecord
-from feitian_sim.pangu.crush.upmaps import MAX_DEVIATION, NO_UPMAPS, apply_upmaps, balance, list_upmaps
+from feitian_sim.pangu.crush.upmaps import NO_UPMAPS, apply_upmaps, balance, list_upmaps
 from feitian_sim.pangu.placement import crush_generator
 from feitian_sim.pangu.placement.cluster_map import Base, ClusterMap, Shape, compute_piece_shares, sum_by_disk
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -122,6 +123,11 @@ class ImportedMap(CrushClusterMap):
         shares = self._editor.create_map(None).remove_devices(absent_ids).compute_shares(self.pool)
         return shares[: len(self.order)]
 
+    @property
+    def max_deviation(self) -> float:
+        """The tolerance of the imported layout."""
+        return self._record.max_deviation
+
     @cached_property
     def settled(self) -> ClusterMap:
         """The map without the upmaps of an unfinished backfill."""
@@ -219,7 +225,7 @@ class _OtherPool:
         self._is_in: Mask = shares > 0
         self._disks = apply_upmaps(self._hashed, groups, upmaps, self._is_in, self._constraints if is_edited else None)
         if has_balancer and shares.any() and (is_edited or not keeps_upmaps):
-            self._disks = balance(self._hashed, self._disks, shares, self._constraints, MAX_DEVIATION)
+            self._disks = balance(self._hashed, self._disks, shares, self._constraints, record.max_deviation)
         self._upmaps = list_upmaps(self._hashed, self._disks)
         self._piece_bytes = compute_piece_shares(self._disks, self._pool.list_slots()) * record.raw_bytes
         #: The bytes on each device.
