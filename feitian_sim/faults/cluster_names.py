@@ -6,8 +6,6 @@ rejected when the scenario is read. The names equal those of the hardware's part
 
 from __future__ import annotations
 
-import re
-from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
@@ -45,6 +43,8 @@ class Places:
     disk_labels: Mapping[str, str] = field(default_factory=dict)
     #: For each role of processes in VMs, which are placed during the run: the database of each process.
     guest_roles: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    #: Those of ``racks`` that only stand for the unknown rack of one machine.
+    unknown_racks: frozenset[str] = frozenset()
 
     def is_called(self, name: str, pattern: str) -> bool:
         """Whether ``pattern`` matches a part's name, or a disk's name in the machine list.
@@ -126,6 +126,7 @@ def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places
         zone_of=zone_of,
         own_names=cluster.own_names,
         disk_labels=cluster.disk_labels,
+        unknown_racks=cluster.unknown_racks,
         roles={role: dict.fromkeys(names) for role, names in roles.items()},
     )
 
@@ -149,17 +150,3 @@ def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[t
     planned = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
     topology = Topology(cluster, planned, Links())
     return tuple(topology.switches), tuple(topology.pairs)
-
-
-def find_placeholder_racks(cluster: ClusterConfig) -> set[str]:
-    """Return the racks that stand for a host whose rack is unknown.
-
-    Such a rack has only that host, and is called like it. An importer appends a number if that name is taken.
-    """
-    machine_counts = Counter(rack_of(machine) for machine, _ in cluster.inventory.named())
-    racks_and_hosts = (machine.split("/") for machine in cluster.own_names)
-    return {
-        rack
-        for rack, host in racks_and_hosts
-        if machine_counts[rack] == 1 and re.fullmatch(rf"{re.escape(host)}(-\d+)?", rack)
-    }

@@ -22,14 +22,15 @@ def can_lose_domain(events: Iterable[Any], where: Places, level: str, role: str)
     """Return whether ``events``, which are faults and operations, can stop ``role`` in a whole domain of ``level``.
 
     The levels are machine, rack, power_domain and zone. Different events are assumed to overlap in time; independent
-    failures of one fault are not.
+    failures of one fault are not. An unknown rack is no domain.
     """
     reaches = [_find_reach(event, where) for event in events if event.can_stop(role)]
     # Events without a choice go first, so that the others spend theirs on what is left.
     reaches.sort(key=lambda reach: len(set(reach.target_of.values())) - reach.at_once)
     domains = defaultdict(list)
     for machine in where.roles.get(role, ()):
-        domains[_find_domain(machine, level, where)].append(machine)
+        if level not in ("rack", "power_domain") or rack_of(machine) not in where.unknown_racks:
+            domains[_find_domain(machine, level, where)].append(machine)
     return any(_can_cover(machines, reaches) for machines in domains.values())
 
 

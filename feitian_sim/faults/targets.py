@@ -15,7 +15,7 @@ from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING
 
 from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
-from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.hardware.config import FILL_IN_RACKS, ClusterConfig
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import counted
 
@@ -69,6 +69,8 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
     if problems or isinstance(target, str):
         return problems
     if target is None:
+        if _drawn_unit(fault) == "rack" and where.unknown_racks:
+            return [_describe_unknown_rack(min(where.unknown_racks), where)]
         no_disks = fault.unit == "disk" and not where.disks
         return ["the machines of this cluster have no disks: set cluster.machine.disks"] if no_disks else []
     if target.role is not None and target.role in where.guest_roles:
@@ -77,7 +79,23 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
         return ["target.database needs the role rds.primary, rds.standby or rds.replica in a fault's target.role"]
     problems = _key_problems(fault, target) or _name_problems(target, where)
     unit = _drawn_unit(fault)
-    return problems or _count_problems(fault, target, candidates(target, unit, where))
+    if problems:
+        return problems
+    names = candidates(target, unit, where)
+    return _rack_problems(target, unit, names, where) or _count_problems(fault, target, names)
+
+
+def _rack_problems(target: Target, unit: Unit, names: tuple[str, ...], where: Places) -> list[str]:
+    """Reject a target that selects its ``names`` by a rack that is unknown, or that is a part of such a rack."""
+    if unit not in ("rack", "switch") and target.rack is None and target.power_domain is None:
+        names = tuple(name for name in names if unit == "link" and name.endswith("/uplink"))
+    racks = [rack_of(name) for name in names if rack_of(name) in where.unknown_racks]
+    return [_describe_unknown_rack(racks[0], where)] if racks else []
+
+
+def _describe_unknown_rack(rack: str, where: Places) -> str:
+    (machine,) = where.shorten([machine for machine in where.machines if rack_of(machine) == rack])
+    return f"the target includes the rack of the machine {machine}, which is unknown: {FILL_IN_RACKS}, or target machines"
 
 
 def _drawn_unit(fault: Fault) -> Unit:

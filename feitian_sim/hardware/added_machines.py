@@ -36,18 +36,28 @@ def install_added(cluster: ClusterConfig) -> None:
     """Add the machines of ``cluster.added``, once the machine list is installed. Raises ScenarioError.
 
     Each step goes to the zone with the least raw capacity. A single machine takes a free slot in the emptiest rack of
-    that zone, or else starts a new rack. Existing machines keep their names, racks and zones.
+    that zone, or else starts a new rack. Existing machines keep their names, racks and zones. If no rack is known,
+    neither is that of a new machine.
     """
     added = cluster.added
     if added is None:
         return
     kind, slots = kind_to_add(cluster, added.kind), cluster.machines_per_rack
+    unknown_racks = cluster.unknown_racks
+    is_rack_unknown = len(unknown_racks) == len(cluster.rack_names)
+    if is_rack_unknown and added.racks:
+        raise ScenarioError(
+            f"the size of a rack is unknown, since {cluster.explain_unknown_racks()}, or write cluster.added.machines"
+        )
     zones = _racks_by_zone(cluster)
     names = {*cluster.rack_names, *zones}
     sizes: Counter[str] = Counter()
     for zone, racks in zones.items():
         sizes[zone] = sum(row.machine.capacity_bytes for rows in racks.values() for row in rows)
-    free = {zone: [rack for rack, rows in racks.items() if len(rows) < slots] for zone, racks in zones.items()}
+    free = {
+        zone: [rack for rack, rows in racks.items() if len(rows) < slots and rack not in unknown_racks]
+        for zone, racks in zones.items()
+    }
     for is_rack in [False] * added.machines + [True] * added.racks:
         zone = min(zones, key=sizes.__getitem__)
         racks = zones[zone]
@@ -61,7 +71,7 @@ def install_added(cluster: ClusterConfig) -> None:
         rows = racks[rack]
         for _ in range(slots if is_rack else 1):
             name = _unused("m", len(rows), {row.name for row in rows})
-            rows.append(ListedMachine("", kind.name, kind.machine, name, rack, zone))
+            rows.append(ListedMachine("", kind.name, kind.machine, name, rack, zone, is_rack_unknown=is_rack_unknown))
             sizes[zone] += kind.machine.capacity_bytes
         if len(rows) == slots:
             free[zone].remove(rack)

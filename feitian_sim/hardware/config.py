@@ -46,6 +46,8 @@ _SERVERS_PER_CLIENT = 10
 _FEWEST_CLIENTS = 4
 _HDD_RAW_TB_USD = 18
 _SSD_RAW_TB_USD = 100
+#: The end of an error about something that needs the racks.
+FILL_IN_RACKS = "fill in the column rack of the machine list (cluster.machine_list.file)"
 #: Marks a required key that is missing.
 _MISSING = object()
 FAT_TREE_WITH_ZONES = (
@@ -181,7 +183,8 @@ class MachineList(StrictModel):
         description="CSV file with a header (.gz too): the node lists of Alibaba's GPU clusters as they are published "
         "(sn, cpu_milli, memory_mib, gpu, model; or cpu_num, gpu_capacity_num, gpu_model), or columns called as the keys "
         "of cluster.machine, and name, zone, rack, kind, disk_capacity and fill (used share); the last two may have a "
-        "value for each disk, separated by spaces. What it does not say is as in cluster.machine. It is searched beside "
+        "value for each disk, separated by spaces. An empty cell in the column rack states that the rack is unknown. "
+        "What it does not say is as in cluster.machine. It is searched beside "
         "the scenario, then in --data DIR or $FEITIAN_DATA. Source: set by the experiment.",
         examples=["alibaba_openb2023/openb_nodes.csv"],
     )
@@ -609,6 +612,24 @@ class ClusterConfig(StrictModel):
     def rack_names(self) -> tuple[str, ...]:
         """The names of the racks of servers, by index."""
         return tuple(name for name, _ in self.inventory.places) or tuple(f"r{rack}" for rack in range(self.racks))
+
+    @property
+    def unknown_racks(self) -> frozenset[str]:
+        """Those of :attr:`rack_names` that each only stand for the unknown rack of one machine.
+
+        Such a machine may share a rack with any other. So with even one of them, no result about racks is known.
+        """
+        return frozenset(row.rack for row in self.listed_rows if row.is_rack_unknown)
+
+    def explain_unknown_racks(self) -> str:
+        """Return which racks are unknown, and the remedy, for an error; empty if all are known."""
+        names = [row.name for row in self.listed_rows if row.is_rack_unknown]
+        if not names:
+            return ""
+        if len(names) == self.server_count:
+            return f"the racks of the machines are unknown: {FILL_IN_RACKS}"
+        others = f" and of {len(names) - 1} more" if len(names) > 1 else ""
+        return f"the rack of the machine {names[0]}{others} is unknown: {FILL_IN_RACKS}"
 
     @property
     def rack_zones(self) -> tuple[int, ...]:

@@ -9,7 +9,15 @@ from typing import TypeVar
 from feitian_sim.hardware.accounts import keep_account
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.disk.disk import Disk
-from feitian_sim.hardware.facts import DiskUse, EnergyUsed, RackPowerLost, RackPowerRestored, Traffic, ZoneInstalled
+from feitian_sim.hardware.facts import (
+    DiskUse,
+    EnergyUsed,
+    RackPowerLost,
+    RackPowerRestored,
+    RackUnknown,
+    Traffic,
+    ZoneInstalled,
+)
 from feitian_sim.hardware.inventory import Kind
 from feitian_sim.hardware.location import CLIENT_RACK
 from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
@@ -162,9 +170,11 @@ class DataCenter:
         for listener in list(self._listeners):
             listener(machine)
 
-    def emit_zones(self) -> None:
-        """Publish the zones, if there are any; called once, at the start of a run."""
+    def emit_failure_domains(self) -> None:
+        """Publish the unknown racks and the zones, if there are any; called once, at the start of a run."""
         config = self.config
+        for name in sorted(config.unknown_racks):
+            self.sim.emit(RackUnknown(name))
         if config.zones is None:
             return
         for index, zone in enumerate(config.zone_names):

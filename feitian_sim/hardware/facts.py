@@ -168,6 +168,17 @@ class ZoneInstalled(Fact):
     transfer_gb_usd: float
 
 
+#: The kind of :class:`RackUnknown`, with which a run has no value for a metric about racks.
+RACK_UNKNOWN = "hardware.rack_unknown"
+
+
+@fact(RACK_UNKNOWN, canonical=False)
+class RackUnknown(Fact):
+    """A rack only stands for the rack of its one machine, which the machine list leaves unknown."""
+
+    rack: str
+
+
 @fact("hardware.role_placed", canonical=False)
 class RolePlaced(Fact):
     """The machines that run a role's daemon at the start of the run, separated by spaces."""

@@ -52,6 +52,8 @@ class ListedMachine:
     columns: frozenset[str] = frozenset()
     #: The names that its first disks have elsewhere, such as ``osd.3``.
     disk_names: tuple[str, ...] = ()
+    #: Whether its cell in the column rack is empty. It is then installed alone in a rack that is called like it.
+    is_rack_unknown: bool = False
 
 
 @dataclass(frozen=True, slots=True)

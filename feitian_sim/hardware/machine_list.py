@@ -3,7 +3,8 @@
 Columns are named after the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), plus ``name``, ``zone``,
 ``rack``, ``kind``, ``fill``, ``disk_capacity`` and ``disk_names``; all are optional. Published node lists with other
 column names are read unchanged (:data:`PUBLISHED`). Values that the file omits default to ``cluster.machine``, and those
-of ``cluster.machine_list.override`` win over the file.
+of ``cluster.machine_list.override`` win over the file. An empty cell in the column ``rack`` states that the machine's
+rack is unknown.
 """
 
 from __future__ import annotations
@@ -104,7 +105,9 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
             raise ScenarioError(f"machine_list.take: {path} has {counted(len(found), 'machine')}, not {requested.take}")
         found = [found[place * len(found) // requested.take] for place in range(requested.take)]
     has_racks = any(row.rack for row in found)
-    if not has_racks and not cluster.machines_per_rack:
+    if not has_racks and cluster.machines_per_rack:
+        found = [replace(row, is_rack_unknown=False) for row in found]
+    elif not has_racks and not found[0].is_rack_unknown:
         raise ScenarioError(f"{path} names no racks: add the column rack, or write cluster.machines_per_rack")
     racks = _by_rack(found, None if has_racks else cluster.machines_per_rack)
     rows = [
@@ -117,7 +120,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
     if cluster.racks not in (0, len(racks)):
         raise ScenarioError(
             f"{path} names {counted(len(racks), 'rack')}, and cluster.racks is {cluster.racks}: leave cluster.racks out"
-            if has_racks
+            if has_racks or not cluster.machines_per_rack
             else f"{counted(len(found), 'machine')} of {path} fill {counted(len(racks), 'rack')} of "
             f"{cluster.machines_per_rack}, and there are "
             f"{cluster.racks}: write racks: {len(racks)}, or machine_list.take for fewer machines"
@@ -159,12 +162,21 @@ def _by_rack(rows: Sequence[ListedMachine], per_rack: int | None) -> dict[str, l
     for row in rows:
         zones.setdefault(row.zone, []).append(row)
     racks: dict[str, list[ListedMachine]] = {}
+    taken = {*zones, *(row.rack for row in rows)}
     for members in zones.values():
         first = len(racks)
         for position, row in enumerate(members):
-            rack = f"r{first + position // per_rack}" if per_rack else row.rack or row.name or f"line{row.line}"
+            rack = f"r{first + position // per_rack}" if per_rack else row.rack or _name_own_rack(row, taken)
+            taken.add(rack)
             racks.setdefault(rack, []).append(row)
     return racks
+
+
+def _name_own_rack(row: ListedMachine, taken: Container[str]) -> str:
+    """Return the name of the rack in which a machine is alone: its own, with a number if that is taken or reserved."""
+    stem = row.name or f"line{row.line}"
+    choices = (f"{stem}-{number}" if number > 1 else stem for number in count(1))
+    return next(name for name in choices if name not in taken and not RESERVED["rack"].fullmatch(name))
 
 
 def _place_problems(rows: Sequence[ListedMachine]) -> Iterator[tuple[int, str]]:
@@ -255,6 +267,7 @@ def read_machines(path: Path, common: MachineConfig, override: Mapping[str, Any]
                     used_bytes=round((fill or 0) * machine.capacity_bytes),
                     columns=frozenset(dict(reported)),
                     disk_names=disk_names,
+                    is_rack_unknown=cells.get("rack") == "",
                 )
             )
         except ValueError as error:

@@ -8,6 +8,7 @@ from functools import partial
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.kernel.measures.columns import among
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
 
@@ -169,6 +170,7 @@ METRICS: tuple[Metric, ...] = (
         "Number of hardware.rack_power_lost facts.",
         count("hardware.rack_power_lost"),
         label="rack power losses",
+        unknown_with=(RACK_UNKNOWN,),
         category="failure",
         better="lower",
     ),
@@ -221,6 +223,7 @@ METRICS: tuple[Metric, ...] = (
         "bound while a repair, a move or a finite load is unfinished.",
         partial(carried_bytes, "rack"),
         label="uplink traffic, up plus down",
+        unknown_with=(RACK_UNKNOWN,),
         category="total",
         better="lower",
     ),

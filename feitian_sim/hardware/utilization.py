@@ -205,8 +205,13 @@ class Utilization:
         for uplink, nic in (("uplink", "nic"), ("client_uplink", "client_nic")):
             if uplink not in found or nic not in found:
                 continue
-            # An uplink that is as fast as its NICs together can seem busier than all of them only by rounding.
-            if channels[uplink, found[uplink].resource] not in self._datacenter.network.links.contended:
+            if channels[uplink, found[uplink].resource] in self._datacenter.network.links.contended:
+                continue
+            if found[uplink].resource in self._datacenter.config.unknown_racks:
+                # It only repeats the NIC of the one machine.
+                del found[uplink]
+            else:
+                # An uplink that is as fast as its NICs together can seem busier than all of them only by rounding.
                 found[uplink] = found[uplink]._replace(busy_ratio=min(found[uplink].busy_ratio, found[nic].busy_ratio))
         for resource_type, (name, highest, mean_ratio) in found.items():
             # Messages are counted when they are queued, so their excess is served after the measurement. A model without

@@ -17,6 +17,8 @@ from feitian_sim.scenario.renamed import renamed_metric
 PREFIX = "design."
 #: The levels of failure domains, the smallest first.
 LEVELS = ("disk", "machine", "rack", "power_domain", "zone")
+#: The levels that a cluster with an unknown rack does not have. Power domains consist of racks.
+RACK_LEVELS = ("rack", "power_domain")
 #: The rows that exist once for each named loss, as in ``design.named_at_risk_s[machine=ada]``.
 NAMED_ROWS = ("design.named_at_risk_s", "design.named_last_copy_s", "design.named_fill_ratio")
 #: In a label, this stands for the level or the name of what fails, which depends on the table.
@@ -112,7 +114,7 @@ def _list_rows() -> Iterator[DesignRow]:
         definition="The probability that any data is lost in a year, with simulated repair times. It counts the "
         "scenario's recurring faults. Without a rate for disks or machines, 2 % of the disks and 1 % of the machines "
         "are lost in a year. Without a rate for the loss of racks, 0.1 % of the racks are. The only rack of a cluster "
-        "is never lost, nor is the rack of a host that was imported without one. A value without lost racks says so. "
+        "is never lost, nor is a rack that the machine list leaves unknown. A value without lost racks says so. "
         "It can meet a requirement, but wins no objective against a design that counts racks.",
     )
     yield DesignRow(

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass
 from functools import cached_property
 
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.kernel.measures.metric import Tables
 
 
@@ -36,7 +37,9 @@ class FailureDomains:
         racks = _find_filled(self._racks, chosen)
         if zones := _find_filled(self._zones, set(racks)):
             return WholeDomains(level="zone", names=zones, members="machines")
-        return WholeDomains(level="rack", names=racks, members="machines") if racks else None
+        if not racks or not set(racks).isdisjoint(self._run.column(RACK_UNKNOWN, "rack").tolist()):
+            return None
+        return WholeDomains(level="rack", names=racks, members="machines")
 
     @cached_property
     def _racks(self) -> dict[str, set[str]]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from pathlib import PurePath
 
 from feitian_sim.experiments.results.summary import Verdict
-from feitian_sim.faults.cluster_names import find_placeholder_racks
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.measures.incident import Effect, Timeline
 from feitian_sim.kernel.number_format import counted, format_quantity
@@ -60,7 +59,7 @@ def describe_cluster(cluster: ClusterConfig) -> str:
 def _describe_machines(cluster: ClusterConfig) -> str:
     """Return the number of machines and of their known racks."""
     machines = counted(cluster.server_count, "machine")
-    rackless_count = len(find_placeholder_racks(cluster))
+    rackless_count = len(cluster.unknown_racks)
     racks = counted(len(cluster.rack_names) - rackless_count, "rack")
     if not rackless_count:
         return f"{machines} in {racks}"

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from feitian_sim.experiments.assessment.design import Design
 from feitian_sim.experiments.assessment.model import Assumptions
 from feitian_sim.experiments.assessment.risks import OUTAGE_LOSS_RATIO, select_yearly_faults
-from feitian_sim.faults.cluster_names import find_placeholder_racks
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import LEVELS
 from feitian_sim.scenario.model import Scenario
@@ -18,16 +17,14 @@ def choose_reserved_level(scenario: Scenario, incidents: Sequence[str] = ()) -> 
 
     It is the largest level among ``incidents``; ``all``, ``growth`` and named units are no levels. Otherwise it is the
     largest level of ``pangu.spread`` in ``scenario``, which is the file before any variant is applied. Without that key
-    it is the rack, or the machine if the cluster has one rack or no known rack.
+    it is the rack, or the machine if the cluster has one rack or an unknown one.
     """
     if named := [level for level in LEVELS if level in incidents]:
         return named[-1]
     if scenario.pangu is not None and scenario.pangu.spread is not None:
         limits = scenario.pangu.spread.model_dump(exclude_none=True)
         return max(limits, key=LEVELS.index)
-    rack_count = len(scenario.cluster.rack_names)
-    has_known_racks = len(find_placeholder_racks(scenario.cluster)) < rack_count
-    return "rack" if rack_count > 1 and has_known_racks else "machine"
+    return "rack" if len(scenario.cluster.rack_names) > 1 and not scenario.cluster.unknown_racks else "machine"
 
 
 def choose_assumptions(today: Design, incidents: Sequence[str] = ()) -> Assumptions:

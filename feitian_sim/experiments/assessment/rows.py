@@ -9,6 +9,7 @@ from dataclasses import replace
 from feitian_sim.experiments.assessment.model import (
     CONSEQUENCES,
     NOT_REQUESTED,
+    UNKNOWN_RACKS,
     Assessment,
     Assumptions,
     Clients,
@@ -66,6 +67,12 @@ def counts_racks(column: Column) -> bool:
     return any(isinstance(each.yearly, Risk) and not each.yearly.rack_caveat for each in column.assessments)
 
 
+def know_any_rack(columns: Iterable[Mapping[str, Cell]]) -> bool:
+    """Return False if each annual probability of loss among these cells is that of a cluster without a known rack."""
+    totals = [cells[YEARLY_ROWS[0]] for cells in columns if YEARLY_ROWS[0] in cells]
+    return {cell.qualifier for cell in totals if cell.value is not None} != {UNKNOWN_RACKS}
+
+
 def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
     """Return those of the ``columns`` that can win a row against the others.
 
@@ -77,7 +84,11 @@ def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
 
 def list_rows(columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None) -> tuple[RowDefinition, ...]:
     """Return the rows that any of the columns has, in the order of the table. The metrics of runs come last."""
+    columns = list(columns)
     names = dict.fromkeys(name for cells in columns for name in cells)
+    if not know_any_rack(columns):
+        # It would only repeat the total.
+        names.pop(WITHOUT_RACKS, None)
     return tuple(define_row(name, metrics or library()) for name in sorted(names, key=_find_position))
 
 

@@ -175,6 +175,6 @@ def _describe_repair_wait(cluster: ClusterConfig, pangu: PanguConfig) -> str:
         sentences.append(f"For data with no redundancy left, a repair starts {format_seconds(delay_s)} earlier")
     if repair.lazy_below is not None:
         sentences.append(f"Data is repaired only once {counted(repair.lazy_below - 1, 'more failure')} would destroy it")
-    if repair.rack_needs_operator and len(cluster.rack_names) > 1:
+    if repair.rack_needs_operator and len(cluster.rack_names) > max(1, len(cluster.unknown_racks)):
         sentences.append("An operator is assumed to start the repair of a whole rack after the same wait")
     return ". ".join(sentences)

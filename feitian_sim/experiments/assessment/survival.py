@@ -16,6 +16,7 @@ from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.levels import Disks, Service, levels_of
 from feitian_sim.pangu.survey.survey import assign_disks, made_layout
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.design_rows import RACK_LEVELS
 from feitian_sim.scenario.plugins.loader import blaming
 from feitian_sim.scenario.plugins.quorums import custom_logs
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, list_spares, roles
@@ -24,13 +25,16 @@ from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, list_spares, role
 def measure_survival(design: Design) -> tuple[Survival, ...]:
     """Return the levels of the cluster, the smallest first. Raises ScenarioError if the data cannot be placed.
 
-    Zones are left out if there is only one, and power domains if each is a rack.
+    Zones are left out if there is only one, and power domains if each is a rack. If a rack is unknown, there are
+    neither racks nor power domains.
     """
     loaded = design.loaded.reload_plugins()
     with blaming(tuple(part.own for part in loaded.policies)):
         layout, disks, policy = list_pieces(design)
         service = _describe_service(loaded, design.run, layout.view, policy)
         levels = levels_of(layout, disks, service, active_pieces=design.config.active_pieces)
+    if loaded.scenario.cluster.unknown_racks:
+        levels = [survival for survival in levels if survival.level not in RACK_LEVELS]
     return tuple(sorted(levels, key=lambda survival: -survival.unit_count))
 
 

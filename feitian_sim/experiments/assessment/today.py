@@ -21,7 +21,6 @@ from feitian_sim.experiments.assessment.model import (
 from feitian_sim.experiments.assessment.rows import COST_ROWS, describe_consequence, tabulate_design
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import DesignTable
-from feitian_sim.faults.cluster_names import find_placeholder_racks
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.redundancy import Redundancy
@@ -36,7 +35,6 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
     """Return the lines on each loss and the table of a scenario's design. Raises ScenarioError.
 
     The table has neither costs nor quorums: a dump has no prices, and its cluster has none of Pangu's servers.
-    If no rack is known, the table has no rows on racks.
     ``notify`` gets the name of each long step.
     """
     loaded = load(path, lint=False)
@@ -48,10 +46,7 @@ def assess_file(path: Path, notify: Callable[[str], None]) -> tuple[list[str], D
     fill_limit = loaded.scenario.fill_limit
     lines = [*describe_today(assessment, fill_limit), *describe_safer_spread(loaded, assessment)]
     if not isinstance(assessment.survival, Missing):
-        cluster = loaded.scenario.cluster
-        has_racks = len(find_placeholder_racks(cluster)) < len(cluster.rack_names)
-        levels = [level for level in assessment.survival if has_racks or level.level != "rack"]
-        assessment = replace(assessment, survival=tuple(replace(level, quorums=()) for level in levels))
+        assessment = replace(assessment, survival=tuple(replace(level, quorums=()) for level in assessment.survival))
     table = tabulate_design(
         assessment, assumptions, scenario=name, name=name, fill_limit=fill_limit, setup=describe_setup(loaded)
     )
@@ -120,7 +115,7 @@ def tighten_spread(variant: Loaded, scheme: Redundancy) -> dict[str, int]:
     cluster = variant.scenario.cluster
     machines, racks = cluster.inventory.with_disks
     domains = {"zone": [len(cluster.zone_names)], "rack": [racks - 1, racks], "machine": [machines - 1, machines]}
-    if racks == machines:
+    if racks == machines or cluster.unknown_racks:
         del domains["rack"]
     limits = {}
     for level, counts in domains.items():

@@ -141,6 +141,7 @@ class TrialGenerator:
             timeout_ms=_timeout_ms(loaded.scenario),
             switches=where.switches,
             memory_bytes=max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
+            has_known_racks=not where.unknown_racks,
             racks_needed=_racks_needed(loaded.scenario),
             needs_wall_clocks=loaded.scenario.has_renewals,
             zones=_zones(loaded.scenario, where),

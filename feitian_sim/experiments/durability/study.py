@@ -24,7 +24,7 @@ from pydantic import Field
 from feitian_sim.experiments.assessment.assumptions import choose_reserved_level
 from feitian_sim.experiments.assessment.model import Risk, Section
 from feitian_sim.experiments.assessment.risks import is_usual_year
-from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS
+from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS, know_any_rack
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs
 from feitian_sim.experiments.durability.task import assessment_task, create_cell, read_yearly_risk
@@ -134,7 +134,7 @@ def _split_outcomes(
     return done, failed
 
 
-def _add_design_figures(variant: dict[str, Any], column: Column) -> dict[str, Any]:
+def _add_design_figures(variant: dict[str, Any], column: Column, *, knows_any_rack: bool) -> dict[str, Any]:
     """Return a variant with the risks and the cost of its column among its figures, and the MTTDL that follows."""
     figures = {}
     for assessment in column.assessments:
@@ -143,7 +143,7 @@ def _add_design_figures(variant: dict[str, Any], column: Column) -> dict[str, An
                 method = "bound" if risk.left_out else "assessment"
                 figures[f"design.{name}_loss_ratio"] = create_cell(risk.chance, method)
                 figures[f"design.{name}_loss_bytes"] = create_cell(risk.size_bytes, method)
-        if isinstance(risk := assessment.yearly_without_racks, Risk):
+        if knows_any_rack and isinstance(risk := assessment.yearly_without_racks, Risk):
             figures[WITHOUT_RACKS] = create_cell(risk.chance, "bound" if risk.left_out else "assessment")
         yearly = assessment.yearly
         # A loss that is nearly certain says little of the time between losses.
@@ -163,7 +163,8 @@ def _document(
     target: float | None,
 ) -> dict[str, Any]:
     columns = {column.label: column for column in table.columns}
-    done = [_add_design_figures(variant, columns[variant["label"]]) for variant in done]
+    knows_any_rack = know_any_rack(column.cells for column in columns.values())
+    done = [_add_design_figures(variant, columns[variant["label"]], knows_any_rack=knows_any_rack) for variant in done]
     for variant in done:
         variant["reaches_target"] = None if target is None else _reaches(variant, target)
     reaching = sorted(

@@ -8,7 +8,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from copy import deepcopy
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, NoReturn
 
 from feitian_sim.experiments.assessment.risks import DEFAULT_FAULTS
@@ -185,26 +185,28 @@ def _unique(names: Sequence[str], column: str, result: Imported, others: Iterabl
 
 
 def list_machines(hosts: Sequence[Host], result: Imported) -> None:
-    """Set ``result.machines`` to the name, zone and rack of each host, in order, and account for the domains."""
+    """Set ``result.machines`` to the name, zone and rack of each host, in order, and account for the domains.
+
+    A host without a rack gets an empty cell, which states that its rack is unknown.
+    """
     names = _unique([host.name for host in hosts], "name", result)
     zoned = len({host.zone for host in hosts}) > 1
     keys = list(dict.fromkeys(host.zone for host in hosts)) if zoned else []
     zones = dict(zip(keys, _unique([key or "no-zone" for key in keys], "zone", result), strict=True))
-    places = [(host.zone, host.rack, "" if host.rack else name) for host, name in zip(hosts, names, strict=True)]
-    distinct = list(dict.fromkeys(places))
-    uses = Counter(rack for _, rack, _ in distinct)
-    labels = [own or (f"{zone}-{rack}" if uses[rack] > 1 else rack) for zone, rack, own in distinct]
+    distinct = list(dict.fromkeys((host.zone, host.rack) for host in hosts if host.rack))
+    uses = Counter(rack for _, rack in distinct)
+    labels = [f"{zone}-{rack}" if uses[rack] > 1 else rack for zone, rack in distinct]
     racks = dict(zip(distinct, _unique(labels, "rack", result, zones.values()), strict=True))
     result.machines = [
-        {"name": name} | ({"zone": zones[host.zone]} if zoned else {}) | {"rack": racks[place]}
-        for host, name, place in zip(hosts, names, places, strict=True)
+        {"name": name} | ({"zone": zones[host.zone]} if zoned else {}) | {"rack": racks.get((host.zone, host.rack), "")}
+        for host, name in zip(hosts, names, strict=True)
     ]
-    rackless = uses[""]
-    result.read.append(
-        f"Zones: {len(zones) or 'none'}; racks: {len(racks) - rackless or 'none'}; machines: {len(hosts)}."
-    )
-    if rackless:
-        result.assumed.append(f"Each machine without a rack ({rackless}) is a rack of its own. Edit the column rack.")
+    result.read.append(f"Zones: {len(zones) or 'none'}; racks: {len(racks) or 'none'}; machines: {len(hosts)}.")
+    if rackless := [row["name"] for row in result.machines if not row["rack"]]:
+        result.assumed.append(
+            f"The racks of {some(rackless) if racks else 'the machines'} are unknown, so there are no results about "
+            "racks. To get them, fill in the column rack of the machine list."
+        )
     if "" in zones:
         result.assumed.append(f"The machines without a zone form the zone {zones['']}.")
     if zoned:
@@ -238,6 +240,9 @@ def storage_scenario(
     ``min_pieces``: the minimum of a write, if the dump has it. Raises ScenarioError for fewer hosts than replicas.
     """
     preset_name = preset_name or name
+    if "rack" in spread and (outside := [host.name for host in hosts if not host.rack]):
+        result.assumed.append(f"The rule spreads over racks, so each host outside them is a rack: {some(outside)}.")
+        hosts = [replace(host, rack=host.rack or f"{host.name}-rack") for host in hosts]
     list_machines(hosts, result)
     capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
     result.read.append(f"Raw capacity: {size(capacity)}, of which {size(used)} ({used / capacity:.1%}) is used.")
@@ -353,7 +358,7 @@ def _feasible(result: Imported, hosts: Sequence[Host], scheme: Redundancy, sprea
         spread["machine"] = 1
     racks: Counter[tuple[str, str]] = Counter()
     for row, host in zip(result.machines, hosts, strict=True):
-        racks[row.get("zone", ""), row["rack"]] += min(host.disks, spread.get("machine", 1))
+        racks[row.get("zone", ""), row["rack"] or f"/{row['name']}"] += min(host.disks, spread.get("machine", 1))
     zones: Counter[str] = Counter()
     for (zone, _), room in racks.items():
         zones[zone] += min(room, spread.get("rack", room))

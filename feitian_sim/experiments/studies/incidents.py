@@ -21,6 +21,7 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.design_rows import RACK_LEVELS
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.overrides import format_replacement
 
@@ -105,6 +106,8 @@ def explain_missing_unit(cluster: ClusterConfig, text: str) -> str:
     incident, unit = split_incident(text)
     if incident is Incident.ZONE and not cluster.zone_names:
         return "the cluster has no zones: set cluster.zones.count, or add the column zone to cluster.machine_list"
+    if incident in (*RACK_LEVELS, Incident.GROWTH) and cluster.unknown_racks:
+        return cluster.explain_unknown_racks()
     if not unit:
         return ""
     where = places(cluster, {})

@@ -50,6 +50,8 @@ class FaultTargets:
     memory_bytes: int = 0
     #: The servers on which loads run their clients.
     client_hosts: frozenset[str] = frozenset()
+    #: Whether the rack of every server is known. Otherwise no fault hits a rack or a switch.
+    has_known_racks: bool = True
     #: Racks in which the core must keep a server.
     racks_needed: int = 0
     #: Whether wall clocks must be right again in the end: one that stays wrong rejects renewed capabilities for ever.

@@ -445,6 +445,8 @@ def _can_inject(family: str, targets: FaultTargets) -> bool:
     """Return whether the cluster has the disks, roles or other targets that this fault family needs."""
     if family in _ON_DISKS and not targets.has_disks:
         return False
+    if family in ("strip", "switch", "dark-rack") and not targets.has_known_racks:
+        return False
     if family in _ON_ROLE:
         return _ON_ROLE[family] in targets.roles
     if family == "one-message":

@@ -15,6 +15,7 @@ from operator import itemgetter
 import numpy as np
 
 from feitian_sim.fuxi.job.attempts import mark_reruns, read_attempts
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.hardware.metrics import JOULES_PER_KWH
 from feitian_sim.kernel.measures.metric import AtLeast, Column, Durations, Measured, Metric, Tables, ratio, rows
 
@@ -540,6 +541,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "(fuxi.instance_ended), without the jobs that ended during the warm-up.",
         partial(_near, ("on_machine_bytes", "in_rack_bytes")),
         label="rack-local input bytes",
+        unknown_with=(RACK_UNKNOWN,),
         category="share",
         better="higher",
     ),

@@ -592,6 +592,8 @@ class Metric:
     #: For a metric that only some models or settings measure: the kinds of fact of which such a run has at least one.
     #: In any other run the value is unknown, so it does not count as zero.
     measured_with: tuple[str, ...] = ()
+    #: The kinds of fact with any of which its value is unknown in a run.
+    unknown_with: tuple[str, ...] = ()
 
     @property
     def total_name(self) -> str | None:
@@ -630,7 +632,7 @@ class Metric:
 
     def values(self, tables: Tables) -> dict[str, float]:
         """Its values in one run by name; empty when there is nothing to measure."""
-        measured = self.compute(tables)
+        measured = None if any(map(tables.count, self.unknown_with)) else self.compute(tables)
         if measured is None:
             return {}
         if not self.statistics:
@@ -678,6 +680,7 @@ def list_idle_totals(metrics: Iterable[Metric], tables: Tables, values: Mapping[
         metric
         for metric in metrics
         if metric.total_name and (not metric.measured_with or any(map(tables.count, metric.measured_with)))
+        if not any(map(tables.count, metric.unknown_with))
     ]
     totals += [metric for metric, _ in _break_down(totals, tables)]
     return [name for metric in totals if (name := metric.total_name) and name not in values]

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import numpy as np
 
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.kernel.measures.metric import AtLeast, Metric, Tables, count, largest, total
 from feitian_sim.pangu.metrics.core import repair_total
 
@@ -149,6 +150,7 @@ METRICS: tuple[Metric, ...] = (
             of_repair=True,
         ),
         id="pangu.repair_cross_rack_bytes",
+        unknown_with=(RACK_UNKNOWN,),
         better="lower",
     ),
     Metric(

@@ -20,6 +20,7 @@ from feitian_sim.pangu.lint.spread import (
     can_lose,
     default_rule_keeps_own_methods,
     own_methods_are_called,
+    policy_knows_the_racks,
     power_domains_are_not_zones,
     racks_are_to_spare,
     rule_can_be_kept,
@@ -375,6 +376,7 @@ ERRORS: tuple[LintRule, ...] = (
     blocks_divide_chunks,
 )
 WARNINGS: tuple[LintRule, ...] = (
+    policy_knows_the_racks,
     racks_are_to_spare,
     own_methods_are_called,
     rule_survives_a_domain,

@@ -76,6 +76,9 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
     elif pangu.spread is not None and pangu.spread.zone is not None and not cluster.zone_names:
         message = "the cluster has no zones: add cluster.zones or a zone column to its machine list, or limit racks"
         yield scenario.problem((*_SPREAD, "zone"), message)
+    elif cluster.unknown_racks and (level := _find_rack_level(pangu)):
+        message = f"data cannot be spread over {_word(level)}s, since {cluster.explain_unknown_racks()}"
+        yield scenario.problem((*_SPREAD, level), message)
     else:
         for scheme in _schemes(pangu)[: 1 if pangu.replicas > machines else None]:
             if (rule := rule_for(policy, pangu, view, scheme)) is None:
@@ -94,6 +97,25 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
                 why = "" if pangu.spread else f"this cluster needs a spread rule for {_named(scheme)}, and "
                 yield scenario.problem(("pangu", "placement"), f"{why}{error}")
                 return
+
+
+def _find_rack_level(pangu: PanguConfig) -> str:
+    """Return a level of the stated spread rule that needs the racks; empty if there is none."""
+    stated = {} if pangu.spread is None else pangu.spread.model_dump(exclude_none=True)
+    return next((level for level in ("rack", "power_domain") if level in stated), "")
+
+
+def policy_knows_the_racks(scenario: LintContext) -> Iterator[Problem]:
+    """Warn if a policy would spread over racks by its own rule, and some are unknown."""
+    pangu, cluster = scenario.config(PanguConfig), scenario.cluster
+    if pangu is None or pangu.spread is not None or not scenario.is_valid(*_READS) or not cluster.unknown_racks:
+        return
+    if not _policy(scenario).ignores_racks:
+        yield scenario.problem(
+            ("pangu", "placement"),
+            f"this policy spreads data over racks, but can only spread it over machines, since "
+            f"{cluster.explain_unknown_racks()}, or write pangu.spread: {{machine: 1}}",
+        )
 
 
 def default_rule_keeps_own_methods(scenario: LintContext) -> Iterator[Problem]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.kernel.measures.metric import Measured, Metric, Tables, ratio
 
 _NEEDS = ("pangu.survey", "pangu.dataset")
@@ -86,6 +87,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED + "share of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
         _of_layout("rack_loss"),
         label="P(any loss), one rack",
+        unknown_with=(RACK_UNKNOWN,),
         category="share",
         better="lower",
     ),
@@ -95,6 +97,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED + "share of pairs of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
         _of_layout("two_rack_loss"),
         label="P(any loss), two racks",
+        unknown_with=(RACK_UNKNOWN,),
         category="share",
         better="lower",
         headline=True,
@@ -150,6 +153,7 @@ METRICS: tuple[Metric, ...] = (
         _COUNTED + "racks with disks beyond those that a chunk or stripe needs: one per piece, or as pangu.spread says.",
         _of_layout("spare_racks"),
         label="spare racks",
+        unknown_with=(RACK_UNKNOWN,),
         category="level",
         better="higher",
     ),

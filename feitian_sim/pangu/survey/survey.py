@@ -69,6 +69,8 @@ class Survey:
     rack_apart_ratio: float
     spare_racks: int
     grown: Movement
+    #: If False, the measures of racks and power domains are those of single machines, and must not be shown.
+    has_known_racks: bool = True
     #: From :func:`measure_removal`. Only ``feitian assess --all`` shows it.
     shrunk: Movement | None = None
 
@@ -141,6 +143,7 @@ def survey(
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
         spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
         grown=_grown(layout, disk_bytes, policy, requested, cluster, config),
+        has_known_racks=not cluster.unknown_racks,
     )
 
 

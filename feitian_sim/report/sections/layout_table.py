@@ -60,21 +60,28 @@ def _list_detail_rows(surveys: _Surveys) -> Iterator[Row | Heading]:
     yield _read_row(surveys, "chunks", "chunks", "")
     yield _create_width_row(surveys, "scatter width, smallest", 1)
     yield _create_width_row(surveys, "scatter width, largest", 2)
-    yield _read_row(surveys, "chunks or stripes on distinct racks", "rack_apart_ratio", "ratio")
-    yield _read_row(surveys, "spare racks", "spare_racks", "", "pangu.spare_racks_count")
+    racked = [survey if survey and survey.has_known_racks else None for survey in surveys]
+    if any(racked):
+        yield _read_row(racked, "chunks or stripes on distinct racks", "rack_apart_ratio", "ratio")
+        yield _read_row(racked, "spare racks", "spare_racks", "", "pangu.spare_racks_count")
     if any(survey and survey.servers.count > 1 for survey in surveys):
         yield from _list_movement_rows(surveys, "shrunk", "leave")
     yield Heading("Probability of data loss if at once")
-    yield _read_row(surveys, "a rack fails", "one_rack_lost.any_loss_ratio", PROBABILITY, "pangu.rack_loss_ratio")
-    yield _read_row(surveys, "two racks fail", "two_racks_lost.any_loss_ratio", PROBABILITY, "pangu.two_rack_loss_ratio")
+    if any(racked):
+        yield _read_row(racked, "a rack fails", "one_rack_lost.any_loss_ratio", PROBABILITY, "pangu.rack_loss_ratio")
+        yield _read_row(
+            racked, "two racks fail", "two_racks_lost.any_loss_ratio", PROBABILITY, "pangu.two_rack_loss_ratio"
+        )
     for failures in sorted({risk.failures for survey in surveys if survey for risk in survey.bursts}):
         risks = [survey and survey.burst_of(failures) for survey in surveys]
         yield _read_row(risks, _format_servers(failures, "fail"), "any_loss_ratio", PROBABILITY, "pangu.burst_loss_ratio")
         yield _read_row(risks, "  chunks lost, if any", "chunks_per_incident", "", "pangu.burst_incident_chunks")
-    for level in ("disks", "servers", "racks", "power_domains"):
+    for level, known in (("disks", surveys), ("servers", surveys), ("racks", racked), ("power_domains", racked)):
+        if not any(known):
+            continue
         yield Heading(f"Fill of {level.replace('_', ' ')}")
-        yield from (_read_row(surveys, label, f"{level}.{field}", "ratio") for field, label in _QUANTILES.items())
-        yield _read_row(surveys, "standard deviation", f"{level}.sd", "ratio")
+        yield from (_read_row(known, label, f"{level}.{field}", "ratio") for field, label in _QUANTILES.items())
+        yield _read_row(known, "standard deviation", f"{level}.sd", "ratio")
 
 
 def _read_row(records: Sequence[object], label: str, field: str, unit: str, *metrics: str) -> Row:

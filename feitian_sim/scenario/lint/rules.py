@@ -15,6 +15,7 @@ from feitian_sim.faults.kinds.rpc_failures import RpcFailure
 from feitian_sim.faults.targets import target_problems
 from feitian_sim.faults.traces.replay import check_trace
 from feitian_sim.faults.triggers import name_problem
+from feitian_sim.hardware.facts import RACK_UNKNOWN
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel.measures.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.number_format import counted
@@ -426,6 +427,8 @@ def _unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]
     if missing := _missing(partial_scenario, metric):
         message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
         yield f"{message}; `feitian explain {missing[0]}` says what to write"
+    if RACK_UNKNOWN in metric.unknown_with and scenario.cluster.unknown_racks:
+        yield f"nothing can be measured, since {scenario.cluster.explain_unknown_racks()}"
     if metric.kinds is BY_WORKLOAD:
         if partial_scenario.is_valid(("load",)) and (
             problem := explain_wrong_workload(metric, list_workload_names(scenario.load))

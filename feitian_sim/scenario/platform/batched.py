@@ -196,7 +196,7 @@ class BatchedRuns:
         sim = self.datacenter.sim
         scenario = self._loaded.scenario
         _check_duration(scenario.duration)
-        sim.final_probes.append(self.datacenter.emit_zones)
+        sim.final_probes.append(self.datacenter.emit_failure_domains)
         beside = [name for name in list_simulated(scenario) if name != "pangu"]
         if self.layout.weight > 1:
             sim.emit(Weighted(self.layout.weight))

@@ -598,7 +598,7 @@ class Platform:
     def _simulate(self) -> None:
         scenario, sim = self._loaded.scenario, self.sim
         emit_installed(self.datacenter)
-        self.datacenter.emit_zones()
+        self.datacenter.emit_failure_domains()
         emit_roles(sim, self.daemons)
         self.datacenter.emit_disk_use()
         marks_ns = warmup_ends_ns(scenario) if scenario.warmup_rule == "mser-5" else []

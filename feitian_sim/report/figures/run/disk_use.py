@@ -45,7 +45,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     kinds = _kinds(data, names)
     builder = FigureBuilder([2.2], width_in)
     with paper_style():
-        _points(builder, names, shares, len(times_s) > 1, kinds)
+        _points(
+            builder,
+            names,
+            shares,
+            len(times_s) > 1,
+            kinds,
+            has_known_racks=not data.runs[0].count("hardware.rack_unknown"),
+        )
     return builder.finish("disk-use", "Disk utilisation by machine", _caption(data))
 
 
@@ -55,7 +62,9 @@ def _kinds(data: RunData, names: list[str]) -> list[str]:
     return [kinds.get(name, "") for name in names]
 
 
-def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str]) -> None:
+def _points(
+    builder: FigureBuilder, names: list[str], shares: list[Floats], both: bool, kinds: list[str], *, has_known_racks: bool
+) -> None:
     panel = builder.panel("machines", Scale(1.0, "machine"), PERCENT, "disk utilisation")
     x = np.arange(len(names), dtype=np.float64)
     size = 3.0 if len(names) <= _POINTS else 1.2
@@ -74,13 +83,13 @@ def _points(builder: FigureBuilder, names: list[str], shares: list[Floats], both
                 panel.axes.lines[-1].set_markersize(size)
                 panel.axes.lines[-1].set_fillstyle("none")
                 panel.axes.lines[-1].set_markeredgewidth(0.6)
-    for first in _rack_starts(names)[1:]:
+    for first in _rack_starts(names)[1:] if has_known_racks else ():
         panel.axes.axvline(first - 0.5, color="#CCCCCC", linewidth=0.5, linestyle=SOLID, zorder=0)
     panel.axes.grid(visible=False, axis="x")
     panel.axes.set_xlim(-0.5, len(names) - 0.5)
     panel.axes.xaxis.set_major_locator(MaxNLocator(nbins=8, integer=True))
     panel.axes.margins(y=0.12)
-    panel.axes.set_xlabel("machine (grey lines separate racks)")
+    panel.axes.set_xlabel("machine (grey lines separate racks)" if has_known_racks else "machine")
 
 
 def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:

@@ -44,6 +44,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def _classes(data: RunData) -> list[str]:
     seen = {str(name) for run in data.runs for name in run.columns(_TRAFFIC).get("link_class", ())}
+    if any(run.count("hardware.rack_unknown") for run in data.runs):
+        seen.discard("rack")
     return sorted(seen, key=lambda name: (_ORDER.index(name) if name in _ORDER else len(_ORDER), name))
 
 
