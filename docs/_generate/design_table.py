@@ -36,7 +36,7 @@ and the disk that reaches the limit, and says if the stored data exceeds the cap
 
 The *reserved level* is the largest level that `--incidents` names; `all`, `growth` and named units name none.
 Otherwise it is the largest level of `pangu.spread` in the file, before any variant is applied. Without that key it is the
-rack, or the machine if the cluster has one rack or no known rack. The worst repair and the clients use that level too.
+rack, or the machine if the cluster has one rack or an unknown one. The worst repair and the clients use that level too.
 
 No value depends on the other candidates, nor does meeting a requirement. Only the data to move depends on which design is
 the current one. A design whose disks cannot hold the data has only these rows, and its values are marked.""",

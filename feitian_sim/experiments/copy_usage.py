@@ -121,6 +121,9 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
         return ()
     means = dict(zip(facts["resource_type"].tolist(), facts["mean_ratio"].tolist(), strict=True))
     busiest = dict(zip(facts["resource_type"].tolist(), facts["busiest_ratio"].tolist(), strict=True))
+    if run.scenario.cluster.unknown_racks and math.isclose(busiest.get("uplink", 0.0), busiest.get("nic", 0.0)):
+        # Unless the scenario makes it slower, the uplink of an unknown rack only repeats the NIC of its machine.
+        means.pop("uplink", None)
     commit_ratio = run.tables.lookup(CommitTime.kind, "activity", "mean_ratio").get(activity, 0.0)
     cost_keys = {"disk": COMMIT_KEYS} if commit_ratio > MIN_COST_RATIO * means.get("disk", 0.0) else {}
     hardware = [

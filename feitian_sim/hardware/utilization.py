@@ -205,14 +205,14 @@ class Utilization:
         for uplink, nic in (("uplink", "nic"), ("client_uplink", "client_nic")):
             if uplink not in found or nic not in found:
                 continue
-            if channels[uplink, found[uplink].resource] in self._datacenter.network.links.contended:
-                continue
-            if found[uplink].resource in self._datacenter.config.unknown_racks:
-                # It only repeats the NIC of the one machine.
-                del found[uplink]
-            else:
-                # An uplink that is as fast as its NICs together can seem busier than all of them only by rounding.
+            # An uplink that is as fast as its NICs together can seem busier than all of them only by rounding.
+            if channels[uplink, found[uplink].resource] not in self._datacenter.network.links.contended:
                 found[uplink] = found[uplink]._replace(busy_ratio=min(found[uplink].busy_ratio, found[nic].busy_ratio))
+        if "uplink" in found and "nic" in found and found["uplink"].resource in self._datacenter.config.unknown_racks:
+            excess_ratio = found["uplink"].busy_ratio - found["nic"].busy_ratio
+            if excess_ratio <= _ROUNDING:
+                # Unless the scenario makes it slower, the uplink of an unknown rack only repeats the NIC of its machine.
+                del found["uplink"]
         for resource_type, (name, highest, mean_ratio) in found.items():
             # Messages are counted when they are queued, so their excess is served after the measurement. A model without
             # messages counts served work: its excess is rounding, or else an error that must show.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from feitian_sim.experiments.assessment.model import (
@@ -82,12 +82,16 @@ def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
     return counting if name in YEARLY_ROWS and counting else list(columns)
 
 
-def list_rows(columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None) -> tuple[RowDefinition, ...]:
-    """Return the rows that any of the columns has, in the order of the table. The metrics of runs come last."""
+def list_rows(
+    columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None, *, named: Container[str] = ()
+) -> tuple[RowDefinition, ...]:
+    """Return the rows that any of the columns has, in the order of the table. The metrics of runs come last.
+
+    If no rack is known, the risk without lost racks repeats the total, and is left out unless the user has ``named`` it.
+    """
     columns = list(columns)
     names = dict.fromkeys(name for cells in columns for name in cells)
-    if not know_any_rack(columns):
-        # It would only repeat the total.
+    if WITHOUT_RACKS not in named and not know_any_rack(columns):
         names.pop(WITHOUT_RACKS, None)
     return tuple(define_row(name, metrics or library()) for name in sorted(names, key=_find_position))
 

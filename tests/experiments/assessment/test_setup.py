@@ -115,7 +115,8 @@ def test_the_default_price_follows_the_medium(tmp_path: Path, disk: str, stated_
 
 
 @pytest.mark.parametrize(
-    ("racks", "phrase"), [("A,A,B", "3 machines in 2 racks,"), ("A,A,z", "2 in 1 rack,"), ("x,y,z", "racks unknown")]
+    ("racks", "phrase"),
+    [("A,A,B", "3 machines in 2 racks,"), ("A,A,", "2 in 1 rack,"), (",,", "racks unknown"), ("x,y,z", "in 3 racks,")],
 )
 def test_the_setup_counts_only_known_racks(tmp_path: Path, racks: str, phrase: str) -> None:
     rows = [f"{name},{rack}" for name, rack in zip("xyz", racks.split(","), strict=True)]
