@@ -105,9 +105,11 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
             raise ScenarioError(f"machine_list.take: {path} has {counted(len(found), 'machine')}, not {requested.take}")
         found = [found[place * len(found) // requested.take] for place in range(requested.take)]
     has_racks = any(row.rack for row in found)
-    if not has_racks and cluster.machines_per_rack:
+    if not has_racks and cluster.machines_per_rack > 1:
+        # A size of 1 says nothing: the stored scenario of a cluster with unknown racks has it.
         found = [replace(row, is_rack_unknown=False) for row in found]
-    elif not has_racks and not found[0].is_rack_unknown:
+    has_racks = has_racks or found[0].is_rack_unknown
+    if not has_racks and not cluster.machines_per_rack:
         raise ScenarioError(f"{path} names no racks: add the column rack, or write cluster.machines_per_rack")
     racks = _by_rack(found, None if has_racks else cluster.machines_per_rack)
     rows = [
@@ -120,7 +122,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
     if cluster.racks not in (0, len(racks)):
         raise ScenarioError(
             f"{path} names {counted(len(racks), 'rack')}, and cluster.racks is {cluster.racks}: leave cluster.racks out"
-            if has_racks or not cluster.machines_per_rack
+            if has_racks
             else f"{counted(len(found), 'machine')} of {path} fill {counted(len(racks), 'rack')} of "
             f"{cluster.machines_per_rack}, and there are "
             f"{cluster.racks}: write racks: {len(racks)}, or machine_list.take for fewer machines"

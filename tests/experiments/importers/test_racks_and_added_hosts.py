@@ -74,7 +74,8 @@ def test_every_importer_states_unknown_racks(tmp_path: Path, rackless: Path) -> 
     import_kubernetes([tmp_path / "nodes.json"]).write(tmp_path / "kubernetes.yaml")
     blocks = (
         f"Name: 10.0.0.{number}:9866 ({name})\nHostname: {name}\nDecommission Status : Normal\n"
-        "Configured Capacity: 4000000000000\nDFS Used: 1000000000000\nNon DFS Used: 0\nDFS Remaining: 3000000000000\n\n"
+        "Configured Capacity: 4000000000000\nDFS Used: 1000000000000\nNon DFS Used: 0\nDFS Remaining: 3000000000000\n"
+        "Last contact: Mon Jan 04 10:00:00 UTC 2027\n\n"
         for number, name in enumerate(names)
     )
     (tmp_path / "report.txt").write_text("Configured Capacity: 12000000000000\n\nLive datanodes (3):\n\n" + "".join(blocks))
@@ -154,6 +155,11 @@ def test_racks_count_once_all_are_stated(tmp_path: Path, racks: Sequence[str], t
     """Three replicas on distinct hosts fit into one rack of three hosts, and into two racks of two."""
     levels = measure_survival(Design(load(state_racks(import_tree(tmp_path), racks))))
     assert {survival.level: survival.tolerated for survival in levels}.get("rack") == tolerated
+
+
+def test_racks_stay_unknown_under_the_sizes_of_a_stored_scenario(rackless: Path) -> None:
+    assert len(load(rackless, ["cluster.racks=6", "cluster.machines_per_rack=1"]).scenario.cluster.unknown_racks) == 6
+    assert not load(rackless, ["cluster.machines_per_rack=2"]).scenario.cluster.unknown_racks
 
 
 def test_an_added_machine_does_not_join_an_unknown_rack(tmp_path: Path) -> None:
