@@ -8,6 +8,7 @@ free ids, as in Ceph, and the weight of their capacity.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from itertools import count, pairwise
 
 from feitian_sim.pangu.crush.algorithm import Ints
@@ -97,6 +98,37 @@ class TreeEditor:
         paths = {disks[path[-1]]: path[:-1] for path, _ in crush_map.walk((root,)) if path[-1] in disks}
         types = {bucket_id: bucket.type for bucket_id, bucket in crush_map.buckets.items()}
         return _match_type(paths, types, self._labels[level], level) if len(paths) == len(disks) else None
+
+    def add_level(self, crush_map: CrushMap, root: int, level: str) -> CrushMap:
+        """Return the map with a bucket for each zone or rack, as after ``ceph osd crush add-bucket`` and ``move``.
+
+        The map is unchanged if it has such buckets below ``root``, or if a domain has no single place in the tree.
+        """
+        buckets = dict(crush_map.buckets)
+        if level not in ("zone", "rack") or self.find_type(crush_map, root, level):
+            return crush_map
+        domain_of = dict(zip(self.device_ids, self._labels[level], strict=True))
+        paths = [path for path, _ in crush_map.walk((root,)) if path[-1] in domain_of]
+        domains_below: dict[int, set[int]] = {}
+        for path in paths:
+            for item in path:
+                domains_below.setdefault(item, set()).add(domain_of[path[-1]])
+        # By domain: the largest items that lie within it, each with its parent.
+        members: dict[int, dict[int, int]] = {}
+        for path in paths:
+            parent, item = next((parent, item) for parent, item in pairwise(path) if len(domains_below[item]) == 1)
+            members.setdefault(domain_of[path[-1]], {})[item] = parent
+        free_ids = (bucket_id for bucket_id in count(-1, -1) if bucket_id not in buckets)
+        for _, parents in sorted(members.items()):
+            parent, *other_parents = set(parents.values())
+            if other_parents:
+                return crush_map
+            weights = dict(buckets[parent].weights)
+            moved = {item: weights.pop(item) for item in sorted(parents, reverse=True)}
+            bucket_id = next(free_ids)
+            buckets[bucket_id] = Bucket(level, moved)
+            buckets[parent] = Bucket(buckets[parent].type, weights | {bucket_id: sum(moved.values())})
+        return replace(crush_map, buckets=buckets)
 
     def _get_scale(self, disk: int) -> float:
         return self._capacities[disk] / self._imported.devices[self.known_ids[disk]].capacity

@@ -9,8 +9,9 @@ the number of groups, or ``balancer``  the real one                 only the bal
 the redundancy or the spread           generated, on the real tree  only the balancer's
 =====================================  ===========================  ============================================
 
-If the tree has no buckets for a level of the new spread, it is generated too. The balancer always has the tolerance of
-the imported layout, so that no variant gains or loses capacity by another balancer.
+If the tree has no buckets for the racks or zones of a new spread, they are added. Where that is impossible, the tree is
+generated too. The balancer always has the tolerance of the imported layout, so that no variant gains or loses
+capacity by another balancer.
 """
 
 from __future__ import annotations
@@ -61,6 +62,8 @@ class ImportedMap(CrushClusterMap):
         if self._imported.keeps_rule:
             return crush_map, pool
         choices = choose_steps(self.shape.rule, self.view, self.present, self.shape.width) or []
+        for choice in choices:
+            crush_map = editor.add_level(crush_map, root, choice.level)
         types = [
             DEVICE if choice.level == DEVICE else editor.find_type(crush_map, root, choice.level) for choice in choices
         ]

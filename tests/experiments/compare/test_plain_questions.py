@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -60,7 +61,8 @@ def _assess(path: Path, incidents: str, *settings: str) -> dict[str, Cell]:
 
 @pytest.mark.slow
 def test_one_design_gets_what_happens_and_no_verdict(tmp_path: Path) -> None:
-    path = _write(tmp_path, show=["pangu.repaired_bytes"])
+    without_racks = re.sub(r"(?m)^(\w,\w),\w,", r"\1,,", MACHINES)
+    path = _write(tmp_path, without_racks, show=["pangu.repaired_bytes"])
     results = feitian_sim.assess(path, incidents="machine=b", output=tmp_path)
     values = results.table["listed"]
     # Zone x holds one copy of the data, on two equal machines.

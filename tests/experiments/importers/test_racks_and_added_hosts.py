@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -21,6 +22,7 @@ from feitian_sim.experiments.importers.kubernetes import import_kubernetes
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.crush.upmaps import Constraints, measure_deviation
 from feitian_sim.scenario import load
+from tests.support.ceph_reports import generate_report
 
 REMEDY = "fill in the column rack"
 #: A disk is its size in TB and its placement groups.
@@ -78,7 +80,9 @@ def test_every_importer_states_unknown_racks(tmp_path: Path, rackless: Path) -> 
         "Last contact: Mon Jan 04 10:00:00 UTC 2027\n\n"
         for number, name in enumerate(names)
     )
-    (tmp_path / "report.txt").write_text("Configured Capacity: 12000000000000\n\nLive datanodes (3):\n\n" + "".join(blocks))
+    (tmp_path / "report.txt").write_text(
+        "Configured Capacity: 12000000000000\n\nLive datanodes (3):\n\n" + "".join(blocks)
+    )
     import_hdfs([tmp_path / "report.txt"]).write(tmp_path / "hdfs.yaml")
     for path in (rackless, tmp_path / "kubernetes.yaml", tmp_path / "hdfs.yaml"):
         cluster = load(path, ["cluster.added.machines=2"]).scenario.cluster
@@ -162,6 +166,18 @@ def test_racks_stay_unknown_under_the_sizes_of_a_stored_scenario(rackless: Path)
     assert not load(rackless, ["cluster.machines_per_rack=2"]).scenario.cluster.unknown_racks
 
 
+@pytest.mark.slow
+def test_a_rule_by_stated_racks_moves_as_much_as_in_crushtool(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """crushtool moves 70 %, without a balancer. A tree that is unrelated to the real one would move 1 - 3/24."""
+    path = state_racks(import_tree(tmp_path), "AABBCC")
+    options = ("--vary", "pangu.spread={machine: 1},{rack: 1}", "--incidents", "disk", "--quick", "--no-figures")
+    moved = re.search(
+        r"Data to move from the current design +- +([\d.]+) %", run_command(capsys, "assess", path, *options)
+    )
+    assert moved is not None
+    assert float(moved[1]) == pytest.approx(70, abs=5)
+
+
 def test_an_added_machine_does_not_join_an_unknown_rack(tmp_path: Path) -> None:
     cluster = load(state_racks(import_tree(tmp_path), "AABB"), ["cluster.added.machines=1"]).scenario.cluster
     assert [row.name for row in cluster.listed_rows if row.rack in cluster.unknown_racks] == ["h4", "h5"]
@@ -184,6 +200,20 @@ def test_an_added_host_gains_its_share_under_the_present_balancer(tmp_path: Path
     assert isinstance(today, Room)
     assert isinstance(grown, Room)
     assert grown.capacity_bytes / today.capacity_bytes == pytest.approx(gain, rel=0.02)
+
+
+@pytest.mark.slow
+def test_a_report_gives_each_pool_the_tolerance_of_its_groups(tmp_path: Path) -> None:
+    report = generate_report(1)
+    pool = report.pools[0]
+    # An upmap without an effect shows that there is a balancer.
+    source, target = sorted({osd for group in pool.placed for osd in group} - {*pool.placed[0]})[:2]
+    report.document["osdmap"]["pg_upmap_items"] = [{"pgid": f"{pool.id}.0", "mappings": [{"from": source, "to": target}]}]
+    (tmp_path / "report.json").write_text(json.dumps(report.document))
+    map_file = import_ceph([tmp_path / "report.json"]).crush_map
+    assert map_file is not None
+    counts = Counter(osd for group in pool.placed for osd in group)
+    assert map_file.pools[0].max_deviation == pytest.approx(max(counts.values()) - np.mean([*counts.values()]), abs=1)
 
 
 @pytest.mark.parametrize(("first_count", "deviation"), [(20, 0), (23, 3)])
