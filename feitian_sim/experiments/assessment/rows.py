@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from feitian_sim.experiments.assessment.model import (
     CONSEQUENCES,
     NOT_REQUESTED,
+    UNKNOWN_RACKS,
     Assessment,
     Assumptions,
     Clients,
@@ -66,6 +67,12 @@ def counts_racks(column: Column) -> bool:
     return any(isinstance(each.yearly, Risk) and not each.yearly.rack_caveat for each in column.assessments)
 
 
+def know_any_rack(columns: Iterable[Mapping[str, Cell]]) -> bool:
+    """Return False if each annual probability of loss among these cells is that of a cluster without a known rack."""
+    totals = [cells[YEARLY_ROWS[0]] for cells in columns if YEARLY_ROWS[0] in cells]
+    return {cell.qualifier for cell in totals if cell.value is not None} != {UNKNOWN_RACKS}
+
+
 def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
     """Return those of the ``columns`` that can win a row against the others.
 
@@ -75,9 +82,17 @@ def list_contenders(columns: Sequence[Column], name: str) -> list[Column]:
     return counting if name in YEARLY_ROWS and counting else list(columns)
 
 
-def list_rows(columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None) -> tuple[RowDefinition, ...]:
-    """Return the rows that any of the columns has, in the order of the table. The metrics of runs come last."""
+def list_rows(
+    columns: Iterable[Mapping[str, Cell]], metrics: MetricTable | None = None, *, named: Container[str] = ()
+) -> tuple[RowDefinition, ...]:
+    """Return the rows that any of the columns has, in the order of the table. The metrics of runs come last.
+
+    If no rack is known, the risk without lost racks repeats the total, and is left out unless the user has ``named`` it.
+    """
+    columns = list(columns)
     names = dict.fromkeys(name for cells in columns for name in cells)
+    if WITHOUT_RACKS not in named and not know_any_rack(columns):
+        names.pop(WITHOUT_RACKS, None)
     return tuple(define_row(name, metrics or library()) for name in sorted(names, key=_find_position))
 
 
