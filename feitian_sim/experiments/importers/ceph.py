@@ -367,7 +367,7 @@ def _scale_data(
         )
         raw_bytes = max_bytes
     elif (layout.is_balanced or not layout.has_balancer) and (data_bytes is not None or not listed.any()):
-        result.read.append(f"The fullest disk is {fullest.name}, at {fills.max():.1%}.")
+        result.read.append(f"The fullest disk is {fullest.name}, at {fills.max():.1%} with full redundancy.")
     shares = listed / listed.sum() if listed.any() else layout.shares
     return dict(zip(kept, (raw_bytes * shares).tolist(), strict=True))
 
@@ -1006,7 +1006,10 @@ def _totals(disks: Sequence[Disk], key: Callable[[Disk], str]) -> dict[str, str]
     groups: dict[str, list[float]] = {}
     for disk in disks:
         groups.setdefault(key(disk), []).append(disk.capacity)
-    return {name: f"{len(sizes)} with {size(sum(sizes))}" for name, sizes in sorted(groups.items())}
+    return {
+        name: f"{len(sizes)} with {size(sum(sizes)) if any(sizes) else 'no listed size'}"
+        for name, sizes in sorted(groups.items())
+    }
 
 
 def _account_for_disks(

@@ -149,7 +149,7 @@ def test_the_fill_of_a_disk_sums_all_pools(tmp_path: Path):
     report["num_pg_by_osd"] = [{"osd": n, "num_acting_pg": count} for n, count in enumerate((1, 5, 5, 4))]
     imported = import_dump(report, tmp_path)
     assert not imported.warnings
-    assert "The fullest disk is osd.1, at 70.0%." in imported.read
+    assert "The fullest disk is osd.1, at 70.0% with full redundancy." in imported.read
     assert compute_usable_bytes(tmp_path) == pytest.approx(0.85 * TIB, rel=1e-3)
 
 
@@ -159,7 +159,7 @@ def test_listed_counts_that_the_map_does_not_give_are_followed_with_a_warning(tm
     report["num_pg_by_osd"] = [{"osd": n, "num_acting_pg": count} for n, count in enumerate((40, 24, 32, 32, 32, 32))]
     imported = import_dump(report, tmp_path)
     assert "num_pg_by_osd disagrees" in imported.warnings[0]
-    assert "The fullest disk is osd.0, at 80.0%." in imported.read
+    assert "The fullest disk is osd.0, at 80.0% with full redundancy." in imported.read
     assert load_variant(tmp_path).scenario.pangu.placement["balancer"] is False
 
 
