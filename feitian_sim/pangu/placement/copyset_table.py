@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 
 import numpy as np
@@ -80,10 +81,10 @@ class CopysetTable:
         known = np.intersect1d(candidates, np.setdiff1d(self.get_latest(origin), self.members[origin]))
         if len(known):
             return int(known[0])
-        set_weight = self.weights[origin]
-        bytes_per_weight = max(1, int(view.used_bytes[view.alive].sum())) / max(set_weight, self.loads[view.alive].sum())
+        mean_weight = math.fsum(self.weights[self.originals]) / len(self.originals)
+        bytes_per_weight = max(1, int(view.used_bytes[view.alive].sum())) / max(mean_weight, self.loads[view.alive].sum())
         excess = np.maximum(0.0, view.used_bytes[candidates] / bytes_per_weight - self.loads[candidates])
-        weights = self.loads[candidates] + np.rint(excess / set_weight) * set_weight
-        fills = (weights + set_weight) / view.capacity_bytes[candidates]
+        weights = self.loads[candidates] + np.rint(excess / mean_weight) * mean_weight
+        fills = (weights + self.weights[origin]) / view.capacity_bytes[candidates]
         emptiest = candidates[fills == fills.min()]
         return int(emptiest[mixed(emptiest, np.array([origin])).argmin()])

@@ -137,6 +137,8 @@ class FixedGroupsPlacement(DistinctRacksPlacement):
 
     def _weigh_targets(self, view: ClusterView, holders: Sequence[int], usable: Mask) -> dict[int, float]:
         """Return the next server of each copyset that contains ``holders``, with the weight of those copysets."""
+        # This gives all damaged copysets their substitutes, in an order that no repair or write can change.
+        self._list_open(view)
         table = self._get_table()
         targets: dict[int, float] = {}
         matches = table.find_versions(holders)

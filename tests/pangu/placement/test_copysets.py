@@ -177,6 +177,17 @@ def test_the_substitutes_of_a_rack_differ_and_a_full_member_gets_one() -> None:
     assert len({cell.repair(intact, intact[0]) for _ in range(10)} - {intact}) == 1
 
 
+@pytest.mark.parametrize("kind", ["copyset", "tiered"])
+def test_the_order_of_repairs_does_not_decide_the_substitutes(kind: str) -> None:
+    def repair_all(*, is_reversed: bool) -> set[tuple[int, ...]]:
+        cell = _Cell(kind)
+        damaged = sorted((servers for servers in _list_sets(cell.policy.copysets) if 7 in servers), reverse=is_reversed)
+        cell.view.alive[7] = False
+        return {cell.repair(servers, 7) for servers in damaged}
+
+    assert repair_all(is_reversed=False) == repair_all(is_reversed=True)
+
+
 def test_a_few_chunks_do_not_decide_the_substitute_but_much_data_does() -> None:
     def find_substitute(extra_ratios: dict[int, float]) -> int:
         cell = _Cell("copyset")
