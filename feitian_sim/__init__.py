@@ -43,6 +43,8 @@ run one at a time.
 The functions raise ``ScenarioError`` for a mistake in their input, and ``EnvironmentFailure`` if a folder cannot be read
 or written. Those that take a scenario execute the code that it names, and print its files on stderr (SECURITY.md).
 
+``Server``, ``handles`` and ``CallFailed`` are for writing your own protocol in SimPy.
+
 Names are imported on first use, so importing this package imports no large library.
 """
 
@@ -74,9 +76,13 @@ if TYPE_CHECKING:
         WhyResults,
     )
     from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError, ScenarioWarning
+    from feitian_sim.kuafu.call import CallFailed
     from feitian_sim.report.figures.drawing.style import paper_style
+    from feitian_sim.workloads.servers.messages import handles
+    from feitian_sim.workloads.servers.server import Server
 
 __all__ = [
+    "CallFailed",
     "CheckResults",
     "ComparisonResults",
     "DesignResults",
@@ -88,11 +94,13 @@ __all__ = [
     "ScenarioError",
     "ScenarioWarning",
     "SensitivityResults",
+    "Server",
     "WhyResults",
     "assess",
     "check",
     "compare",
     "durability",
+    "handles",
     "load",
     "paper_style",
     "resume",
@@ -104,6 +112,12 @@ __all__ = [
 
 #: The modules that define the names above, the cheapest first.
 _MODULES = ("kernel.errors", "api.results", "api.functions", "report.figures.drawing.style")
+#: The names that plug-ins import, each with its module. They need none of the modules above.
+_PLUGIN_MODULES = {
+    "CallFailed": "kuafu.call",
+    "Server": "workloads.servers.server",
+    "handles": "workloads.servers.messages",
+}
 #: Removed functions and their replacements.
 _REPLACED = {
     "find": "feitian_sim.sweep, with the values to try",
@@ -116,6 +130,8 @@ if not TYPE_CHECKING:
     def __getattr__(name: str) -> object:
         if name in _REPLACED:
             raise AttributeError(f"{__name__}.{name} was removed: use {_REPLACED[name]}")
+        if name in _PLUGIN_MODULES:
+            return getattr(import_module(f"{__name__}.{_PLUGIN_MODULES[name]}"), name)
         for module in _MODULES if name in __all__ else ():
             found = getattr(import_module(f"{__name__}.{module}"), name, None)
             if getattr(found, "__module__", None) == f"{__name__}.{module}":

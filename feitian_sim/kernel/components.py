@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from feitian_sim.kernel.random_streams import Stream
     from feitian_sim.kernel.simulation import Simulation
 
+#: The prefix of the roles and messages of users' servers.
+PLUGIN = "plugin"
 #: The simulation that is being built or run. See :meth:`.Simulation.activate`.
 ACTIVE_SIMULATION: ContextVar[Simulation] = ContextVar("active_simulation")
 

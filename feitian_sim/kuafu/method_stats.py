@@ -3,19 +3,30 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 from feitian_sim.kernel import Simulation
+from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.kuafu.facts import WorkloadRetry
 
 #: Name of the project's top-level package.
 _PROJECT = __name__.partition(".")[0]
 
 
+def mark_plugin_message(message_class: type[Any]) -> None:
+    """Record that a user's server handles this class, so that its name does not depend on the user's file."""
+    if message_class.__module__.partition(".")[0] != _PROJECT:
+        message_class._is_plugin_message = True
+
+
 def method_name(message_class: type) -> str:
     """Name of a message class with its subsystem, such as ``pangu.Heartbeat`` or ``oss.ListParts``.
 
-    For a user-defined class the prefix is the last part of its module's name.
+    The prefix is ``plugin`` for a message of a user's ``Server``. For any other user-defined class it is the last part
+    of its module's name.
     """
+    if hasattr(message_class, "_is_plugin_message"):
+        return f"{PLUGIN}.{message_class.__name__}"
     module = message_class.__module__.replace(f"{_PROJECT}.services.", f"{_PROJECT}.").split(".")
     part = module[1] if module[0] == _PROJECT else module[-1]
     return f"{part}.{message_class.__name__}"

@@ -59,6 +59,8 @@ class CellContext:
         self.on_installed: list[Callable[[Daemon], object]] = []
         #: For each role that elects a leader: the name of the leader's machine, or None while there is no leader.
         self.leaders: dict[str, Callable[[], str | None]] = {}
+        #: The classes of messages that users' servers handle, as keys.
+        self.plugin_messages: dict[type, None] = {}
         #: The roles whose leader needs data on particular machines, so that not every process can take over.
         self.pinned_roles: list[str] = []
         #: For roles whose followers are not simply their other processes: the names of the followers' machines.

@@ -23,8 +23,8 @@ def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
     return _placed(scenario, machines_added_later(scenario))
 
 
-def find_fault_places(scenario: Scenario) -> Places:
-    """Return all that a fault can name, the roles of processes in VMs included."""
+def find_fault_places(scenario: Scenario, plugin_roles: Mapping[str, tuple[str, ...]] | None = None) -> Places:
+    """Return all that a fault can name, the roles of processes in VMs and the given roles of users' servers included."""
     configs = scenario.configured()
     guest_roles = {
         role: list_databases(configs[subsystem.name])
@@ -32,7 +32,8 @@ def find_fault_places(scenario: Scenario) -> Places:
         if subsystem.name in configs
         for role, list_databases in subsystem.guest_roles.items()
     }
-    return replace(places(scenario.cluster, roles(scenario)), guest_roles=guest_roles)
+    hosted = {**roles(scenario), **(plugin_roles or {})}
+    return replace(places(scenario.cluster, hosted), guest_roles=guest_roles)
 
 
 def log_sizes(scenario: Scenario) -> dict[str, int]:

@@ -12,9 +12,13 @@ from feitian_sim.hardware.location import Location, select_client_machines
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
+from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.workloads.paced_config import ShapedLoad
 from feitian_sim.workloads.rate_curve import RateCurve, rate_curve
+from feitian_sim.workloads.servers.client import Client
+from feitian_sim.workloads.servers.hosting import HostedServers, validate_place
+from feitian_sim.workloads.servers.server import Server
 
 T = TypeVar("T")
 
@@ -73,6 +77,30 @@ class LoadContext:
             )
             for number in range(count)
         ]
+
+    def start_server(self, server_class: type[Server], machine: Machine, role: str, **settings: object) -> str:
+        """Run a ``Server`` on ``machine`` from time 0, and return its address. ``role`` starts with ``plugin.``.
+
+        The ``settings`` become attributes of each incarnation; lists, sets and dicts among them become read-only.
+        """
+        address = self.server_address(machine, role)
+        self.shared(HostedServers).add(self.cells, server_class, machine, role, settings)
+        return address
+
+    def server_address(self, machine: Machine, role: str) -> str:
+        """Return the address of the ``Server`` with ``role`` on ``machine``, also before it is started."""
+        validate_place(role, machine)
+        ports = self.shared(HostedServers).directory.ports
+        if role not in ports:
+            ports[role] = self.ports(1)
+        return str(TcpAddress(machine.name, ports[role]))
+
+    def create_client(self, load: str, number: int = 0) -> Client:
+        """Create a process of a load that calls users' servers. It runs on ``client_machine(number)``."""
+        name = f"load.{load}.{number}"
+        credential = self.identities.user(load)
+        endpoint = self.kuafu.endpoint(self.sim.owner(name), self.client_machine(number), self.ports(1), credential)
+        return Client(endpoint, self.shared(HostedServers).directory, name)
 
     def ports(self, count: int) -> int:
         """Reserve ``count`` consecutive ports on all machines, and return the first."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, get_args
 
 from pydantic import BaseModel
@@ -10,9 +10,11 @@ from pydantic import BaseModel
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.faults.swarm.fault_sampler import Aim, FaultTargets, Line
 from feitian_sim.kernel import Duration, ScenarioError
+from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.runtime.subsystem import every_server
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.load_kinds import kind_of, load_kinds
+from feitian_sim.scenario.plugins.servers import is_plugin_name, may_start_servers
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import roles
 
@@ -45,16 +47,21 @@ def focus(scenario: Scenario) -> tuple[str, ...]:
     return tuple(name for name in running if name in served)
 
 
-def focus_roles(scenario: Scenario) -> dict[str, tuple[str, ...]]:
+def focus_roles(scenario: Scenario, targeted_roles: Iterable[str] = ()) -> dict[str, tuple[str, ...]]:
     """Return the roles of each system of :func:`focus`: its own, then those of other systems that run its code.
 
-    For example, ``{"odps": ("odps.master", "fuxi.worker", "fuxi.jobmaster")}``.
+    For example, ``{"odps": ("odps.master", "fuxi.worker", "fuxi.jobmaster")}``. The roles of users' servers among
+    ``targeted_roles`` form the system ``plugin``, unless ``check.focus`` leaves it out.
     """
     hosted = roles(scenario)
     hosts = {subsystem.name: subsystem.runs_in for subsystem in scenario.subsystems}
-    return {
+    by_system = {
         name: (*(role for role in hosted if _system_of(role) == name), *hosts.get(name, ())) for name in focus(scenario)
     }
+    plugin_roles = tuple(filter(is_plugin_name, targeted_roles))
+    if plugin_roles and (PLUGIN in by_system or (scenario.check or CheckConfig()).focus is None):
+        by_system[PLUGIN] = plugin_roles
+    return by_system
 
 
 def aim(scenario: Scenario, cluster: FaultTargets) -> Aim:
@@ -63,7 +70,7 @@ def aim(scenario: Scenario, cluster: FaultTargets) -> Aim:
     Two thirds of the timeouts come from the focus and the systems that run its code. Timeouts that no outage in the fault
     phase can outlast are left out.
     """
-    by_system = focus_roles(scenario)
+    by_system = focus_roles(scenario, cluster.roles)
     targets = (
         tuple(_targets(scenario, role, len(cluster.roles[role])) for role in of_system if role in cluster.restartable)
         for of_system in by_system.values()
@@ -114,8 +121,9 @@ def _targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:
 
 
 def _configs(scenario: Scenario) -> dict[str, Any]:
-    """The configuration of each system that runs. Kuafu is in every scenario."""
-    return {**scenario.configured(), "kuafu": scenario.kuafu}
+    """The configuration of each system that runs. Kuafu is in every scenario. Users' servers have none."""
+    configs = {**scenario.configured(), "kuafu": scenario.kuafu}
+    return {**configs, PLUGIN: None} if may_start_servers(scenario) else configs
 
 
 def _system_of(role: str) -> str:

@@ -33,7 +33,7 @@ def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTarget
     """Return what occurs at servers, and all calls, sorted. ``with_faults(lines)``: the scenario with these faults."""
     fault_free = with_faults(())
     assert fault_free.scenario.check is not None
-    until_ns, focus = fault_free.scenario.check.faults_until, focus_roles(fault_free.scenario)
+    until_ns, focus = fault_free.scenario.check.faults_until, focus_roles(fault_free.scenario, targets.roles)
     roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
     found = _seen(fault_free, targets, roles, until_ns)
     for key, seen in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():

@@ -49,7 +49,9 @@ from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.check_section import limit_disk_losses
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load import settings_written
+from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.scenario.plugins.quorums import custom_logs
+from feitian_sim.scenario.plugins.servers import list_plugin_roles, may_start_servers
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, find_fault_places, log_sizes, roles
 
@@ -121,7 +123,8 @@ class TrialGenerator:
         self.profile = profile or check.profile
         if self.profile not in PROFILES:
             raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
-        hosted = dict(roles(loaded.scenario))
+        self._plugin_roles = _find_plugin_roles(loaded)
+        hosted = {**roles(loaded.scenario), **self._plugin_roles}
         groups = tuple(role for role in _elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
         where = places(loaded.scenario.cluster, hosted)
@@ -260,7 +263,7 @@ class TrialGenerator:
         loads = self.loads
         if any(key.startswith("load[") for key, _ in knobs):
             loads = tuple(map(_plain, settings_written(self.loaded, knobs)["load"]))
-        where = find_fault_places(scenario)
+        where = find_fault_places(scenario, self._plugin_roles)
         if self.check.load_probability:
             names = load_names(self.loaded.scenario.load)
             dice = {name: stream(f"load {name}") for name in self.check.load_probability}
@@ -364,6 +367,16 @@ class TrialGenerator:
                 # Each stop for a sample is an event, and so it changes the drawn order of later events.
                 body["sample_every"] = format_duration(min(every_ns, _duration_ns(trial.duration)))
         return head | body
+
+
+def _find_plugin_roles(loaded: Loaded) -> dict[str, tuple[str, ...]]:
+    """Return the machines of each role of users' servers. It builds the platform, since loads start these servers."""
+    if not may_start_servers(loaded.scenario):
+        return {}
+    platform = build(loaded)
+    plugin_roles = list_plugin_roles(platform.daemons)
+    platform.dissolve()
+    return plugin_roles
 
 
 def _elected_roles(scenario: Scenario) -> Iterator[str]:

@@ -52,6 +52,7 @@ from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_items import instantiate_for_lint, requests_are_generators, spares_exist
 from feitian_sim.scenario.plugins.quorums import quorums_intersect, tolerated_members
+from feitian_sim.scenario.plugins.servers import list_plugin_messages, may_start_servers, names_plugin_role
 from feitian_sim.scenario.policy_choice import policies_are_known
 from feitian_sim.scenario.renamed import new_operation
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, bare_machines, find_fault_places, roles
@@ -259,6 +260,9 @@ def targets_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
         if role in known
     ]
     for path, fault in instantiate_for_lint(partial_scenario, "faults"):
+        if names_plugin_role(fault) and may_start_servers(partial_scenario.scenario):
+            # These roles are checked when the run is built.
+            continue
         leader = getattr(getattr(fault, "target", None), "leader", None)
         if leader in known and leader not in elected:
             others = f". Roles with a leader: {', '.join(dict.fromkeys(elected))}" if elected else ""
@@ -279,6 +283,9 @@ def triggers_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Check that every fact or message that a fault names exists."""
     own = [subsystem.name for subsystem in partial_scenario.scenario.subsystems if subsystem not in SUBSYSTEMS]
     for path, fault in partial_scenario.items("faults"):
+        if list_plugin_messages(fault) and may_start_servers(partial_scenario.scenario):
+            # These messages are checked when the run is built.
+            continue
         failing = When(message=fault.message) if isinstance(fault, RpcFailure) else None
         if fault.when is not None and (message := name_problem(fault.when, own)):
             yield partial_scenario.problem((*path, "when", fault.when.key), message)

@@ -24,6 +24,7 @@ from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import triggers
 from feitian_sim.faults import wiring as faults
 from feitian_sim.faults.metrics import ineffective_faults
+from feitian_sim.faults.targets import target_problems, unknown
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.daemon import emit_roles
 from feitian_sim.hardware.machine_use import emit_installed
@@ -39,6 +40,7 @@ from feitian_sim.kernel import (
     less_collection,
     no_collection,
 )
+from feitian_sim.kernel.components import PLUGIN
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning, format_warnings, sort_diagnostics
@@ -49,6 +51,7 @@ from feitian_sim.kernel.measures.unfinished import Violated
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kernel.tracing.causes import CausalSimulation, Causes
 from feitian_sim.kuafu import NameResolver
+from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.operations import wiring as operations
@@ -93,7 +96,13 @@ from feitian_sim.scenario.plugins.custom_items import instantiate
 from feitian_sim.scenario.plugins.custom_load_code import LoadCode
 from feitian_sim.scenario.plugins.custom_parts import with_bound_policies
 from feitian_sim.scenario.plugins.loader import blaming
-from feitian_sim.scenario.roles import bare_machines, list_spares, machines_added_later, roles
+from feitian_sim.scenario.plugins.servers import (
+    list_plugin_messages,
+    list_plugin_roles,
+    may_start_servers,
+    names_plugin_role,
+)
+from feitian_sim.scenario.roles import bare_machines, find_fault_places, list_spares, machines_added_later, roles
 from feitian_sim.workloads.custom import is_controller
 
 if TYPE_CHECKING:
@@ -317,7 +326,8 @@ class Platform:
         loaded = self._loaded
         scenario = loaded.scenario
         administered = [subsystem.name for subsystem in scenario.subsystems if subsystem.administered]
-        self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs, administered)
+        systems = (*configs, PLUGIN) if may_start_servers(scenario) else configs
+        self.identities = CredentialIssuer(self.sim, scenario.zhongkui, systems, administered)
         self.authorizer = Authorizer(
             self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
         )
@@ -720,4 +730,19 @@ def build(
     check_memory(scenario)
     # The user's placement policy runs already when the dataset is placed.
     with blaming(tuple(part.own for part in loaded.policies)), no_collection():
-        return Platform(loaded, run, event_hash=event_hash, recorder=recorder, causes=causes, subscribe=subscribe)
+        platform = Platform(loaded, run, event_hash=event_hash, recorder=recorder, causes=causes, subscribe=subscribe)
+    if may_start_servers(scenario):
+        _check_plugin_targets(loaded, platform)
+    return platform
+
+
+def _check_plugin_targets(loaded: Loaded, platform: Platform) -> None:
+    """Raise ScenarioError if a fault names a role or a message that none of the users' servers has."""
+    where = find_fault_places(loaded.scenario, list_plugin_roles(platform.daemons))
+    served = tuple(map(method_name, platform.context.plugin_messages))
+    for index, fault in enumerate(instantiate(loaded.scenario.faults, loaded.policies)):
+        problems = target_problems(fault, where) if names_plugin_role(fault) else []
+        problems += [unknown("message", name, served) for name in list_plugin_messages(fault) if name not in served]
+        if problems:
+            line = loaded.fault_lines[index] if index < len(loaded.fault_lines) else ""
+            raise ScenarioError(f"{line or loaded.path}: faults[{index}]: {problems[0]}")

@@ -49,6 +49,9 @@ def list_likely_mistakes(own: OwnClass) -> Iterator[str]:
         for method in list_methods(base)
         for name in _list_names(method.__code__)
     }
+    for server_class in _list_server_classes(own.made):
+        for method in filter(_uses_global_generator, list_methods(server_class)):
+            yield f"{method.__qualname__} draws from a global generator, so its runs cannot be repeated: use self.random"
     for name, method in methods.items():
         is_called = name in used_names or any(hasattr(base, name) for base in (own.contract, *own.made.__bases__))
         if not is_called and (intended := nearest(name, inherited)):
@@ -96,6 +99,22 @@ def _find_mistakes(own: OwnClass) -> Iterator[Problem]:
             for line, mistake in (*_find_overwrites(method, base), *_find_missing_yields(method, plugin)):
                 position = Position(method.__code__.co_filename, line, 1)
                 yield Problem(position, f"{owner.__name__}.{method.__name__} {mistake}")
+    for server_class in _list_server_classes(plugin):
+        for method in (method for owner in list_user_bases(server_class) for method in list_methods(owner)):
+            for line, mistake in _find_missing_yields(method, server_class):
+                yield Problem(Position(method.__code__.co_filename, line, 1), f"{method.__qualname__} {mistake}")
+
+
+def _list_server_classes(plugin: type[Any]) -> list[type[Any]]:
+    """Return the subclasses of ``Server`` that the methods of a load name."""
+    if not issubclass(plugin, CustomLoad):
+        return []
+    # Reading a scenario imports this module, and must not import the platform.
+    from feitian_sim.workloads.servers.server import Server
+
+    methods = (method for owner in list_user_bases(plugin) for method in list_methods(owner))
+    named = (method.__globals__.get(name) for method in methods for name in _list_names(method.__code__))
+    return list(dict.fromkeys(value for value in named if isinstance(value, type) and issubclass(value, Server)))
 
 
 def _check_member(plugin: type[Any], owner: type[Any], base: type[Any], name: str) -> str:
