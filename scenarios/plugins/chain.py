@@ -11,6 +11,8 @@ KEYS = 49
 
 @dataclass
 class Put:
+    """Write a version of a key. The message also stands for 4 KiB of data."""
+
     key: int
     version: int
     wire_bytes = 4096
@@ -18,26 +20,35 @@ class Put:
 
 @dataclass
 class Get:
+    """Read a key."""
+
     key: int
 
 
 @dataclass
 class Value:
+    """The reply to a Put or a Get."""
+
     version: int
 
 
 class ChainNode(Server):
+    """One server of the chain. Its settings are `successor` and `syncs`."""
+
     def start(self):
+        """Recover the versions from the log."""
         self.versions = {}
         records = yield self.read_log()
         for put in records:
             self.apply(put)
 
     def apply(self, put):
+        """Keep the newest version of the key."""
         self.versions[put.key] = max(put.version, self.versions.get(put.key, 0))
 
     @handles(Put)
     def put(self, put):
+        """Store the write, and reply once all later servers have stored it."""
         yield self.append(put)
         if self.syncs:
             yield self.sync()
@@ -48,13 +59,17 @@ class ChainNode(Server):
 
     @handles(Get)
     def get(self, get):
+        """Reply from memory."""
         return Value(self.versions.get(get.key, 0))
 
 
 class Chain(CustomLoad):
+    """Starts the chain, and sends it reads and writes in turn."""
+
     syncs: bool = True
 
     def setup(self, context):
+        """Start one server on each machine, and create the client."""
         machines = context.datacenter.machines
         chain = [context.server_address(machine, "plugin.node") for machine in machines]
         for machine, successor in zip(machines, [*chain[1:], None], strict=True):
@@ -65,6 +80,7 @@ class Chain(CustomLoad):
         self._acknowledged = {}
 
     def request(self, number):
+        """Write a key, or read one and check that no acknowledged write is lost."""
         key = number % KEYS
         if number % 2:
             yield self._client.call(self._head, Put(key, number))

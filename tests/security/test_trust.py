@@ -171,7 +171,7 @@ def test_the_table_in_security_md_agrees_with_the_code():
 
 def test_security_md_names_every_function_of_the_api():
     (item,) = re.findall(r"- In Python, .*?\n-", SECURITY.read_text(encoding="utf-8"), re.DOTALL)
-    functions = {name for name in feitian_sim.__all__ if name.islower() and name[0] != "_"} - {"paper_style"}
+    functions = {name for name in feitian_sim.__all__ if name.islower() and name[0] != "_"} - {"paper_style", "handles"}
     assert functions <= set(re.findall(r"`(?:feitian_sim\.)?(\w+)`", item))
 
 

@@ -1,4 +1,4 @@
-"""The roles and messages of users' servers. A load's ``setup`` starts these, so they are known only once a run is built."""
+"""The roles and messages of users' servers. Loads start these, so they are known only once a run is built."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ def read_duration_ns(duration: object, method: str) -> int:
 
 
 class Operation(simpy.Event):
-    """The event of a server's or client's ``method``. If it is mistaken for its result, the error asks for a ``yield``."""
+    """The event that ``method`` returns. If it is mistaken for its result, the error asks for a ``yield``."""
 
     def __init__(self, sim: Simulation, method: str) -> None:
         super().__init__(sim)

@@ -1,4 +1,4 @@
-"""Runs a user's ``Server`` on a ``ServerProcess``: one object for each incarnation, one SimPy process for each message."""
+"""Runs a user's ``Server`` on a ``ServerProcess``: an object for each incarnation, a process for each message."""
 
 from __future__ import annotations
 
