@@ -9,7 +9,7 @@ from typing import Any, Protocol, TypeVar, runtime_checkable
 
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.location import Location, select_client_machines
-from feitian_sim.kernel import Stream
+from feitian_sim.kernel import ScenarioError, Stream
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.address import TcpAddress
@@ -83,6 +83,8 @@ class LoadContext:
 
         The ``settings`` become attributes of each incarnation; lists, sets and dicts among them become read-only.
         """
+        if message := self.unsupported.get("start_server"):
+            raise ScenarioError(message)
         address = self.server_address(machine, role)
         self.shared(HostedServers).add(self.cells, server_class, machine, role, settings)
         return address

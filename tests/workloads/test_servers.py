@@ -339,6 +339,12 @@ def test_a_fault_must_name_a_role_and_a_message_that_a_server_has(tmp_path, keys
 
 
 @pytest.mark.slow
+def test_the_batched_model_rejects_servers(tmp_path):
+    with pytest.raises(ScenarioError, match=r"start_server.*pangu.model: explicit"):
+        build(load(_write(tmp_path, "pass"), ["pangu.model=batched"]))
+
+
+@pytest.mark.slow
 def test_a_check_aims_at_the_servers_and_finds_the_missing_sync():
     generator = TrialGenerator(load(CHAIN, ["load[0].syncs=false", "load[0].arrival.rate=40/s"]))
     trials = [generator.trial(seed) for seed in range(100)]

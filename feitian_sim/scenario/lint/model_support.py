@@ -60,6 +60,7 @@ def list_controller_limits(scenario: Scenario) -> dict[str, str]:
     from feitian_sim.shennong.metric_catalogue import list_unbatched
 
     reasons = dict.fromkeys(list_unbatched(scenario.load_kinds), "the batched models do not measure it here:")
+    reasons["start_server"] = "the batched models do not simulate single messages:"
     if "pangu" in batched:
         reasons["set_replicas"] = "Pangu's batched model has no further copies for readers:"
         reasons["pangu.operation"] = "Pangu's batched model records only histograms: follow pangu.operation_bin, or"
