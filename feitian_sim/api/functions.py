@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import math
 import warnings
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -32,6 +33,7 @@ from feitian_sim.api.results import (
     DurabilityResults,
     Results,
     SensitivityResults,
+    SequenceDiagram,
     WhyResults,
 )
 from feitian_sim.experiments import kinds
@@ -53,6 +55,7 @@ from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import ScenarioWarning
 from feitian_sim.kernel.measures.metric import AtLeast
+from feitian_sim.kernel.units import SECOND, parse_duration
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario.metrics import library
@@ -485,10 +488,7 @@ def why(
     """
     from feitian_sim.experiments.replay import why as tracing
 
-    if isinstance(results, Results | ComparisonResults):
-        directory, classes = results.directory, results.session_classes
-    else:
-        directory, classes = Path(results), None
+    directory = _get_directory(results)
     named: dict[tracing.Subject, Any] = {"request": request, "job": job, "chunk": chunk, "fact": fact}
     given, number = [subject for subject, name in named.items() if name is not None], whole(run, "run", 0)
     if len(given) != 1:
@@ -498,9 +498,69 @@ def why(
         raise ScenarioError(f"name exactly one of request, job, chunk and fact; for example: {hint}")
     subject, name = given[0], named[given[0]]
     text = name if isinstance(name, str) else str(whole(name, subject, 0))
+    with _repeating(results, trust=trust):
+        return WhyResults(tracing.why(directory, subject, text, number), unfolded=unfolded)
+
+
+@isolated()
+def export_sequence(
+    results: Results | ComparisonResults | PathLike,
+    *,
+    start: str | None = None,
+    end: str | None = None,
+    roles: str | Sequence[str] = (),
+    machines: str | Sequence[str] = (),
+    run: Integer = 0,
+    trust: bool = False,
+) -> SequenceDiagram:
+    """Repeat a run, and return its messages as a Mermaid sequence diagram, as ``feitian export sequence`` does.
+
+    ``results`` is a result or its folder. ``start`` and ``end`` are times such as ``"40s"``; the default is the second
+    after the first fault. The diagram has the messages between the processes that have one of the ``roles`` and run on
+    one of the ``machines``; the default is all. ``run`` and ``trust`` are as for ``why``.
+
+    Raises ScenarioError if there is no such message or more than 200, and EnvironmentFailure if the run cannot be
+    repeated.
+    """
+    from feitian_sim.report.formats.sequence import Selection, draw_sequence
+
+    selection = Selection(
+        from_s=_parse_seconds(start, "start"),
+        to_s=_parse_seconds(end, "end"),
+        roles=[roles] if isinstance(roles, str) else list(roles),
+        machines=[machines] if isinstance(machines, str) else list(machines),
+    )
+    with _repeating(results, trust=trust):
+        try:
+            return SequenceDiagram(draw_sequence(_get_directory(results), whole(run, "run", 0), selection))
+        except ScenarioError as error:
+            if "--from" in str(error) or "--role" in str(error):
+                error.add_note("in Python, --from, --to, --role and --machine are start, end, roles and machines")
+            raise
+
+
+def _parse_seconds(time: object, name: str) -> float | None:
+    if time is None:
+        return None
+    if not isinstance(time, str):
+        raise ScenarioError(f'{name} is {time!r}: write a time with a unit, such as "40s"')
+    try:
+        return parse_duration(time) / SECOND
+    except ValueError as error:
+        raise ScenarioError(f"{name}: {error}") from None
+
+
+def _get_directory(results: Results | ComparisonResults | PathLike) -> Path:
+    return results.directory if isinstance(results, Results | ComparisonResults) else Path(results)
+
+
+@contextmanager
+def _repeating(results: Results | ComparisonResults | PathLike, *, trust: bool) -> Iterator[None]:
+    """Provide the trust level, and the classes of this session, that repeating a run of ``results`` needs."""
+    classes = results.session_classes if isinstance(results, Results | ComparisonResults) else None
     with trusting(Trust.ALL if trust else trust_level()), announcing(), (classes or SessionClasses()).active():
         try:
-            return WhyResults(tracing.why(directory, subject, text, number), unfolded=unfolded)
+            yield
         except ScenarioError as error:
             if "--trust" in str(error):
                 error.add_note("in Python, pass trust=True")

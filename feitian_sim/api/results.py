@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
     from feitian_sim.experiments.check.failure_scenario import SavedFailure
     from feitian_sim.experiments.replay.why import Why
+    from feitian_sim.report.formats.sequence import Diagram
     from feitian_sim.scenario.plugins.session_classes import SessionClasses
 
 
@@ -326,7 +327,8 @@ class CheckResults(Displayed):
         self.ok = not checked.failed
         #: The number of seeds that were run.
         self.seeds = checked.found.seeds
-        #: The shrunk failures. Each has the ``path`` of its scenario, the last ``facts``, and ``replay()``.
+        #: The shrunk failures. Each has the ``path`` of its scenario, the last ``facts``, ``replay()``, and
+        #: ``format_report()``, which returns the bug report that the command prints.
         self.shrunk: list[SavedFailure] = checked.kept
 
     @property
@@ -380,6 +382,24 @@ class WhyResults(Displayed):
     @property
     def _report(self) -> Report:
         return _build_table_report("why", self.answer, self.table, [])
+
+
+class SequenceDiagram:
+    """Result of ``export_sequence``. It prints as Mermaid text, and JupyterLab 4.1 or later draws it."""
+
+    def __init__(self, diagram: Diagram) -> None:
+        #: What ``feitian export sequence`` prints.
+        self.text = diagram.text
+        #: The number of arrows.
+        self.message_count = diagram.message_count
+        #: Sentences on the messages that the diagram does not show.
+        self.omissions = list(diagram.omissions)
+
+    def __repr__(self) -> str:
+        return self.text
+
+    def _repr_markdown_(self) -> str:
+        return "\n\n".join([f"```mermaid\n{self.text}\n```", *self.omissions])
 
 
 def _build_table_report(title: str, answer: str, table: pd.DataFrame, notes: list[str]) -> Report:

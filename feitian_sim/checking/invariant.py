@@ -18,6 +18,8 @@ from feitian_sim.kernel import InvariantError
 When = Literal["always", "end", "liveness"]
 #: Handles a fact: its time in nanoseconds, and the fact.
 Handler = Callable[[int, Any], None]
+#: The id of the invariant that a failed ``assert`` in a user's code violates. Its name is the file and the line.
+ASSERTION = "assertion"
 Method = TypeVar("Method", bound=Callable[[Any, int, Any], None])
 
 

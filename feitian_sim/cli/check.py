@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -55,6 +54,7 @@ _DEFAULT = "check/platform"
     "--double", type=click.IntRange(min=0), default=2, show_default=True, help="Seeds to repeat, to check determinism."
 )
 @options.output("Folder for the scenarios of failures.", "results/check")
+@click.option("--all", "everything", is_flag=True, help="Also print the last events before each shrunk failure.")
 @options.as_json
 @options.quiet
 def check_command(
@@ -71,10 +71,14 @@ def check_command(
     keep_going: bool,
     double: int,
     output: Path,
+    everything: bool,
     as_json: bool,
     quiet: bool,
 ) -> ExitCode:
     """Run each FILE under random faults and report the invariants that did not hold; the exit code is then 1.
+
+    A failed `assert` in your own code counts as a violated invariant. Each failure is shrunk, and reported with its
+    remaining faults and the commands that replay it and show its last messages.
 
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE, the
     example check/platform is checked. `feitian explain ID` explains an invariant.
@@ -123,7 +127,7 @@ def check_command(
             with showing_step("shrinking failures" if found.failed else "repeating seeds", quiet):
                 results.append(conclude(generator, found, double, folder, lambda text: click.echo(text, err=True)))
         if not as_json:
-            _print(results[-1], first, overrides)
+            _print(results[-1], first, overrides, everything)
     _finish(results, coverage, as_json)
     return ExitCode.FAILED if any(checked.failed for checked in results) else ExitCode.DONE
 
@@ -188,7 +192,7 @@ def _coverage_document(coverage: Coverage) -> dict[str, Any]:
     return {"coverage": counts, "never_exercised": {group: coverage.never(group) for group in GROUPS}}
 
 
-def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
+def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything: bool) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
     from feitian_sim.experiments.check.timeouts import checks_recovery
     from feitian_sim.scenario.invariants import known_invariants
@@ -196,20 +200,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
     path = generator.loaded.path
     for saved in kept:
-        shrunk = saved.shrunk
-        click.echo(f"\nseed {saved.finding.seed} violates {saved.finding.label}: {saved.finding.claim}")
-        click.echo(f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}")
-        click.echo(
-            f"  shrunk in {counted(shrunk.runs, 'run')} to {counted(shrunk.faults, 'fault')} and "
-            f"{counted(shrunk.operations, 'operation')}"
-        )
-        for fault in shrunk.trial.faults:
-            click.echo(f"    fault: {json.dumps(fault)}")
-        click.echo("  the last events:")
-        for line in saved.facts:
-            click.echo(f"    {line}")
-        again = "" if saved.replays else "   (but this run does NOT violate it)"
-        click.echo(f"  replay it: feitian run {saved.path}{again}")
+        click.echo(f"\n{saved.format_report(everything=everything)}")
     rest = [finding for finding in found.failed if all(finding.seed != saved.finding.seed for saved in kept)]
     command = shlex.join(
         ["feitian", "check", str(path), *(word for override in overrides for word in ("--set", override))]

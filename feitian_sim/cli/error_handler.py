@@ -59,7 +59,7 @@ def explained(error: Exception) -> ExitCode:
 
     notes = getattr(error, "__notes__", ())
     if isinstance(error, InvariantError):
-        print_stderr("; ".join([f"an invariant of the simulator was violated: {error}", *notes]))
+        print_stderr("; ".join([f"an invariant was violated: {error}", *notes]))
         return ExitCode.FAILED
     if isinstance(error, ScenarioError):
         print_message("\n".join([str(error), *notes]))

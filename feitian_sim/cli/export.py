@@ -10,7 +10,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.explore import run_and_span
 from feitian_sim.cli.output import counted
-from feitian_sim.cli.untrusted_input import ResultsCommand
+from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
 
 @click.group("export", short_help="Write results in formats of other tools.")
@@ -39,6 +39,65 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
     click.echo(shown_path(path))
 
 
+@export_command.command("sequence", cls=ResultsCommand, short_help="Print messages as a Mermaid sequence diagram.")
+@click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
+@click.option("--run", type=click.IntRange(0), default=0, show_default=True, help="Which run, counted over all variants.")
+@click.option(
+    "--from",
+    "from_s",
+    callback=options.parse_seconds,
+    metavar="TIME",
+    help="Start of the time window: 40s. Default: the first fault, or else the start of the run.",
+)
+@click.option(
+    "--to",
+    "to_s",
+    callback=options.parse_seconds,
+    metavar="TIME",
+    help="End of the time window. Default: one second after its start.",
+)
+@click.option(
+    "--role",
+    "roles",
+    multiple=True,
+    metavar="ROLE",
+    help="Only processes of this role: nuwa.server, pangu (all its roles) or client. Can be repeated.",
+)
+@click.option(
+    "--machine",
+    "machines",
+    multiple=True,
+    metavar="NAME",
+    help="Only processes on this machine or in this rack. Can be repeated.",
+)
+@options.quiet
+@options.trust()
+def sequence_command(
+    directory: Path,
+    run: int,
+    from_s: float | None,
+    to_s: float | None,
+    roles: tuple[str, ...],
+    machines: tuple[str, ...],
+    quiet: bool,
+) -> None:
+    """Print the messages of a run from the results folder DIR as a Mermaid sequence diagram.
+
+    The diagram has all calls, replies and one-way messages between the chosen processes, up to 200. A cross marks a
+    message that never arrived. Notes show faults and new leaders. Results store no messages, so the run is repeated.
+    """
+    from feitian_sim.cli.progress import shown_progress
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.report.formats.sequence import Selection, draw_sequence
+
+    selection = Selection(from_s=from_s, to_s=to_s, roles=roles, machines=machines)
+    with interruptible(), shown_progress(quiet) as listener:
+        diagram = draw_sequence(directory, run, selection, listener)
+    click.echo(diagram.text)
+    for omission in diagram.omissions:
+        print_message(f"note: {omission}")
+
+
 @export_command.command("perfetto", cls=ResultsCommand, short_help="Write a run as a trace for Perfetto.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("what happened")
@@ -58,7 +117,8 @@ def perfetto_command(
     """
     from feitian_sim.cli.output import print_json, shown_path
     from feitian_sim.cli.progress import showing_step, shown_progress
-    from feitian_sim.experiments.replay.call_recording import CallRecording, record_calls
+    from feitian_sim.experiments.replay.call_recording import CallRecording
+    from feitian_sim.experiments.replay.repetition import repeat_run
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.data.stored_run import StoredRun
     from feitian_sim.report.formats.perfetto import check_installed, write_trace
@@ -69,7 +129,7 @@ def perfetto_command(
     with interruptible():
         if maximum:
             with shown_progress(quiet) as listener:
-                record_calls(stored.results, stored.made, recording, listener)
+                repeat_run(stored.results, stored.made, recording.subscribe, listener)
         with showing_step("writing the trace", quiet):
             done = write_trace(stored, recording, output, from_s, to_s)
     if recording.left_out:

@@ -23,8 +23,8 @@ def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, b
 
     Repeating the command simulates only the runs that are missing. With another seed, other settings or changed input
     files the results go to another folder, such as results/<name>-seed2-runs5-<hash>. The exit code is 1 when an
-    expectation did not hold, or when an invariant was violated. A violation stops the run; the results up to it are
-    stored.
+    expectation did not hold, or when an invariant or an `assert` in your own code was violated. A violation stops the
+    run; the results up to it are stored.
 
     Python code that FILE names (file.py:Class) is executed with your permissions, and its files are printed.
     """

@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from feitian_sim.kernel import Fact, Owner, fact
+
+if TYPE_CHECKING:
+    from feitian_sim.kuafu.call import CallError, Request
 
 
 @fact("kuafu.connection_opened", canonical=False, detail=True)
@@ -247,6 +252,66 @@ class CallEnded(Fact):
 
     number: int
     error: str
+
+
+@fact("kuafu.port_opened", canonical=False, detail=True)
+class PortOpened(Fact):
+    """A process has opened the port at ``address``. ``role`` is empty if the process runs under no daemon."""
+
+    address: str
+    machine: str
+    role: str
+    process: str
+
+
+@fact("kuafu.process_changed", canonical=False, detail=True)
+class ProcessChanged(Fact):
+    """The process at ``address`` has changed its state. ``text`` is for a sequence diagram: ``becomes the leader``."""
+
+    address: str
+    text: str
+
+
+@fact("kuafu.message_sent", canonical=False, detail=True)
+class MessageSent(Fact):
+    """A process has sent the call ``number``, or a one-way message if that is 0, from one address to another.
+
+    ``envelope`` identifies the message when it arrives. It is None if the message could not leave its machine.
+    """
+
+    envelope: object
+    sender: str
+    receiver: str
+    number: int
+    message: object
+
+
+@fact("kuafu.message_arrived", canonical=False, detail=True)
+class MessageArrived(Fact):
+    """A call or a one-way message has reached a running process."""
+
+    envelope: object
+
+
+@fact("kuafu.result_sent", canonical=False, detail=True)
+class ResultSent(Fact):
+    """A process has answered ``request`` with a reply or an error."""
+
+    request: Request
+    message: object
+    error: CallError | None
+
+
+@fact("kuafu.result_arrived", canonical=False, detail=True)
+class ResultArrived(Fact):
+    """A running process has received a result for its call ``number``: from the server, or a local error.
+
+    ``is_awaited`` is false if the call had already ended.
+    """
+
+    number: int
+    error: CallError | None
+    is_awaited: bool
 
 
 @fact("kuafu.message_served", canonical=False, detail=True)

@@ -26,6 +26,7 @@ from feitian_sim.kuafu.facts import (
     Connections,
     EnvelopeLeft,
     MessageReceived,
+    MessageSent,
     MethodTotals,
     ReleaseTotals,
     ReplySent,
@@ -42,6 +43,7 @@ from feitian_sim.kuafu.method_stats import Method, ServiceCounters, method_name
 from feitian_sim.kuafu.one_sided import OneSidedConnections
 from feitian_sim.kuafu.open_connections import OpenConnections
 from feitian_sim.kuafu.proxy import Proxy
+from feitian_sim.kuafu.sequence_trace import SequenceTracingEndpoint
 from feitian_sim.kuafu.trace import TracedConnectionEnd, TracedEndpoint
 
 PROXY_ROLE = "kuafu.proxy"
@@ -84,6 +86,8 @@ class Kuafu:
         if isinstance(sim, CausalSimulation):
             self._endpoint_class, self.end_class = _with_mixin(CausalEndpoint, self._endpoint_class), CausalConnectionEnd
             sim.final_probes.append(self._explain_open_calls)
+        if sim.facts.wants(MessageSent):
+            self._endpoint_class = _with_mixin(SequenceTracingEndpoint, self._endpoint_class)
         if sim.facts.wants(CallMade):
             self._endpoint_class = _with_mixin(CallTracingEndpoint, self._endpoint_class)
         if sim.facts.wants(MessageReceived) or sim.facts.wants(ReplySent):

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Owner, Simulation, Timer, noop
+from feitian_sim.kuafu.facts import ProcessChanged
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.facts import Deposed, Elected
 from feitian_sim.nuwa.messages import Fired
@@ -174,6 +175,7 @@ class Candidate:
             return
         self.token = token_of(answer.value.created_zxid, self._path)
         self._sim.emit(Elected(self._directory, self._client.name, self.token))
+        self._sim.trace(ProcessChanged, self._client.address, "becomes the leader")
         self._on_elected(self.token)
 
     # Suspended sessions

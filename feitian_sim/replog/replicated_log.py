@@ -18,6 +18,7 @@ from feitian_sim.hardware.disk.streaming import stream_file
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.kuafu import Endpoint, Need
+from feitian_sim.kuafu.facts import MessageArrived, MessageSent, ProcessChanged
 from feitian_sim.paxos import (
     MESSAGES,
     Apply,
@@ -278,12 +279,16 @@ class ReplicatedLog:
 
     def _close_connections(self) -> None:
         """Send the packets by which the machine of an exited leader closes its connections to the other members."""
+        addresses = self._group.addresses
         for member in self._group.running.values():
             deliver = partial(member._owner.call_later, 0, member._receive_close, self.replica.ballot)
+            envelope = (self._group.name, self.replica.ballot, member.me)
+            self._sim.trace(MessageSent, envelope, addresses[self.me], addresses[member.me], 0, "connection closed")
             self._network.send(self.machine, member.machine, _CLOSING_PACKET_BYTES, None, deliver)
 
     def _receive_close(self, ballot: Ballot) -> None:
         """Treat the exit of a leader as its resignation: its lease has ended with its process."""
+        self._sim.trace(MessageArrived, (self._group.name, ballot, self.me))
         self._closed_ballot = ballot
         self._receive(ballot.proposer, Resigned(ballot))
 
@@ -531,6 +536,7 @@ class ReplicatedLog:
                 effect.ticket[1](effect.reason)
             case Elected():
                 self._sim.emit(LeaderElected(self._group.name, self.me, effect.ballot.number))
+                self._sim.trace(ProcessChanged, self._group.addresses[self.me], "becomes the leader")
                 self._vacancy.taken(self)
                 self._elision.start_term(self)
                 for lead in self.on_lead:

@@ -61,6 +61,7 @@ class Checked:
             if saved is not None:
                 row |= {"scenario": path, "faults": saved.shrunk.faults, "operations": saved.shrunk.operations}
                 row |= {"replays": saved.replays}
+                row |= {"replay_command": saved.replay_command, "diagram_command": saved.diagram_command}
             failed.append(row)
         return {
             "schema_version": 1,

@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 import io
+import json
 import os
+import shlex
+import sys
+from collections import deque
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -14,13 +19,21 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
+from feitian_sim.experiments.replay.message_recording import MAX_MESSAGES
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
-from feitian_sim.kernel import EnvironmentFailure, InvariantError
+from feitian_sim.kernel import MICROSECOND, MILLISECOND, EnvironmentFailure, FactBus, InvariantError
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.kuafu.facts import MessageSent, ResultSent
 from feitian_sim.scenario import Loaded, load, load_text
+from feitian_sim.scenario.load import data_dirs
 from feitian_sim.scenario.platform.wiring import Platform
 
 #: Number of facts that are shown before a violation.
 _CONTEXT = 25
+#: Number of messages that the diagram of a failure shows before the last fault, or else before the violation.
+_MESSAGES_BEFORE_FAULT = 12
+_LAST_MESSAGES = 40
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +46,31 @@ class SavedFailure:
     #: Whether the file, read and run again, violates the same invariant.
     replays: bool
     facts: tuple[str, ...]
+    #: The command that replays the failure, and the one that then shows its last messages; empty if there are none.
+    replay_command: str
+    diagram_command: str
+
+    def format_report(self, *, everything: bool = False) -> str:
+        """Return the bug report: the violation, the faults and the commands. ``everything`` adds the last events."""
+        return "\n".join(self._list_report_lines(everything))
+
+    def _list_report_lines(self, everything: bool) -> Iterator[str]:
+        shrunk = self.shrunk
+        yield f"seed {self.finding.seed} violates {self.finding.label}: {self.finding.claim}"
+        yield f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}"
+        operations = f" and {counted(shrunk.operations, 'operation')}" if shrunk.operations else ""
+        yield f"\n  Shrunk in {counted(shrunk.runs, 'run')} to {counted(shrunk.faults, 'fault')}{operations}:"
+        yield "    faults:" if shrunk.faults else "    faults: []"
+        for fault in shrunk.trial.faults:
+            yield f"      - {_format_inline(fault)}"
+        if everything:
+            yield "\n  The last events:"
+            yield from (f"    {line}" for line in self.facts)
+        yield "\n  Replay the failure:" if self.replays else "\n  Replay the scenario (but this run does NOT fail so):"
+        yield f"    {self.replay_command}"
+        if self.diagram_command:
+            yield "  Then show its last messages as a sequence diagram:"
+            yield f"    {self.diagram_command}"
 
     def replay(self) -> str:
         """Run the file with the present code. Return the id of the invariant that it violates; empty if all hold."""
@@ -52,8 +90,67 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     except OSError as error:
         raise EnvironmentFailure(f"{path} cannot be written: {error.strerror}") from None
     loaded = load_text(text, folder, str(path), data=generator.loaded.data_dirs)
-    replays = all(replayed(loaded) == finding.invariant for _ in range(2))
-    return SavedFailure(first, shrunk, path, replays, facts_before(generator, trial))
+    last_messages = _LastMessages()
+    replays = replayed(loaded) == replayed(loaded, last_messages.subscribe) == finding.invariant
+    given_dirs = [directory for directory in generator.loaded.data_dirs if directory not in data_dirs(())]
+    data = [word for directory in given_dirs for word in ("--data", str(directory))]
+    diagram = []
+    # A run that ends with an unhandled error leaves no results.
+    if replays and finding.invariant != UNHANDLED and (window := last_messages.choose_window(finding.time_ns)):
+        diagram = ["feitian", "export", "sequence", str(folder / loaded.result_name)]
+        diagram += ["--from", format_duration(window[0]), "--to", format_duration(window[1])]
+        diagram += ["--trust"] if loaded.inputs else []
+    return SavedFailure(
+        finding=first,
+        shrunk=shrunk,
+        path=path,
+        replays=replays,
+        facts=facts_before(generator, trial),
+        replay_command=shlex.join(["feitian", "run", str(path), *data, "--no-figures", "-o", str(folder)]),
+        diagram_command=shlex.join(diagram),
+    )
+
+
+class _LastMessages:
+    """Records when the last messages of a run were sent, and when its last fault started."""
+
+    def __init__(self) -> None:
+        self._sent_ns: deque[int] = deque(maxlen=MAX_MESSAGES + 1)
+        self._fault_ns = 0
+
+    def subscribe(self, facts: FactBus) -> None:
+        for kind in (MessageSent, ResultSent):
+            facts.subscribe(kind, lambda time_ns, _: self._sent_ns.append(time_ns))
+        facts.subscribe("faults.started", self._note_fault)
+
+    def _note_fault(self, time_ns: int, _: object) -> None:
+        self._fault_ns = time_ns
+
+    def choose_window(self, end_ns: int) -> tuple[int, int] | None:
+        """Return a window up to ``end_ns`` whose messages fit into a diagram, from before the last fault if possible."""
+        times_ns = list(self._sent_ns)
+        count = sum(time_ns >= self._fault_ns for time_ns in times_ns) + _MESSAGES_BEFORE_FAULT
+        if count > MAX_MESSAGES:
+            count = _LAST_MESSAGES
+        to_ns = (end_ns // MICROSECOND + 1) * MICROSECOND
+        for time_ns in times_ns[-count:]:
+            # Round times are easier to read and to edit, but they may include too many messages.
+            for unit_ns in (MILLISECOND, MICROSECOND):
+                from_ns = min(time_ns, end_ns - 1) // unit_ns * unit_ns
+                if sum(sent_ns >= from_ns for sent_ns in times_ns) <= MAX_MESSAGES:
+                    return max(0, from_ns), to_ns
+        return None
+
+
+def _format_inline(value: object) -> str:
+    """Return a value as one line of YAML."""
+    writer = YAML(typ="safe", pure=True)
+    writer.default_flow_style = True
+    writer.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
+    writer.width = sys.maxsize
+    out = io.StringIO()
+    writer.dump(json.loads(json.dumps(value)), out)
+    return out.getvalue().strip()
 
 
 def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
@@ -92,10 +189,10 @@ def scenario_text(document: dict[str, Any]) -> str:
     return out.getvalue()
 
 
-def replayed(loaded: Loaded) -> str:
+def replayed(loaded: Loaded, subscribe: Callable[[FactBus], None] | None = None) -> str:
     """The invariant that a scenario violates when it is run; empty when all hold."""
     try:
-        Platform(loaded, 0, tables=False).simulate()
+        Platform(loaded, 0, tables=False, subscribe=subscribe).simulate()
     except InvariantViolated as error:
         return error.violation.invariant
     except InvariantError:

@@ -15,6 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
+from feitian_sim.checking.invariant import ASSERTION
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -80,7 +81,7 @@ class Shrinker:
 
     def run(self) -> Shrunk:
         """Shrink until done or out of runs. If interrupted, :attr:`best` holds the smallest failure so far."""
-        wanted = () if self._invariant in (UNHANDLED, BOOKS) else (self._invariant,)
+        wanted = () if self._invariant in (UNHANDLED, BOOKS, ASSERTION) else (self._invariant,)
         self._try(replace(self.best.trial, invariants=wanted))
         if self.best.trial.ties:
             self._try(replace(self.best.trial, ties=False))
@@ -121,7 +122,7 @@ class Shrinker:
             finding = self._evaluating(self._generator, trial)
         except ScenarioError:
             return False
-        if finding.invariant != self._invariant:
+        if finding.label != self.best.finding.label:
             return False
         self.best = Shrunk(trial, finding, self.best.runs)
         return True

@@ -1,4 +1,4 @@
-"""Replays a finished run to record its RPCs and the lifetimes of its daemon processes.
+"""Records the RPCs of a run and the lifetimes of its daemon processes, while the run is repeated.
 
 Runs are deterministic, so ordinary runs need not store RPCs and have no recording overhead.
 """
@@ -8,15 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import inf
 
-from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, reload_scenario
-from feitian_sim.experiments.results.reader import Results
-from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
-from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kuafu.facts import CallAnswered, CallArrived, CallEnded, CallMade
-from feitian_sim.trust import replaying
 
 
 @dataclass(slots=True)
@@ -95,14 +90,3 @@ class CallRecording:
 
     def _process_ended(self, time_ns: int, fact: ProcessEnded) -> None:
         self.lives[fact.machine, fact.role, fact.incarnation][1].end(time_ns)
-
-
-@replaying()
-def record_calls(results: Results, run: FinishedRun, recording: CallRecording, listener: Listener | None = None) -> None:
-    """Replay a run and record its RPCs in ``recording``. Raises EnvironmentFailure if the replay differs."""
-    loaded = reload_scenario(results, run.overrides)
-    reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
-    done = run_once(
-        loaded, run.number, reporter, 0, subscribe=recording.subscribe, keep_violated=True, may_refine=run.may_refine
-    )
-    check_repeated(results, run, done.record.digest)

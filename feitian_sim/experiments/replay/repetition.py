@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
+
+from pydantic import BaseModel
 
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE, Results
 from feitian_sim.experiments.results.stored_scenario import load_stored, recorded_dirs
+from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import read_record, run_folder
+from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.studies.study import Point, stored_points
-from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel import SECOND, EnvironmentFailure, FactBus
 from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.trust import replaying
 
 
@@ -82,6 +87,42 @@ def reload_scenarios(results: Results, points: Iterable[tuple[str, ...]]) -> lis
     """Like :func:`reload_scenario`, but for several sweep points; one error reports the problems of all points."""
     path = results.directory / "scenario.resolved.yaml"
     return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
+
+
+class Repetition(NamedTuple):
+    """How a repeated run ended, and which of its messages were not simulated."""
+
+    #: The violation that ended the run; empty if there was none.
+    violation: str
+    #: The keys by which heartbeats were elided, and the subsystems that used their batched model.
+    eliding_keys: tuple[str, ...]
+    batched: tuple[str, ...]
+
+
+@replaying()
+def repeat_run(
+    results: Results, run: FinishedRun, subscribe: Callable[[FactBus], None], listener: Listener | None = None
+) -> Repetition:
+    """Repeat a run with more subscribers to its facts. Raises EnvironmentFailure if its digest differs."""
+    loaded = reload_scenario(results, run.overrides)
+    scenario = loaded.scenario
+    reporter = ProgressReporter(listener, 1, scenario.duration / SECOND)
+    done = run_once(loaded, run.number, reporter, 0, subscribe=subscribe, keep_violated=True, may_refine=run.may_refine)
+    check_repeated(results, run, done.record.digest)
+    return Repetition(
+        violation=done.record.violation[0] if done.record.violation else "",
+        eliding_keys=tuple(key for name, config in scenario.configured().items() for key in _find_elision(name, config)),
+        batched=tuple(list_batched(scenario)),
+    )
+
+
+def _find_elision(key: str, value: object) -> Iterator[str]:
+    """Yield the keys named ``elide`` that are true, at or below ``key``."""
+    if isinstance(value, BaseModel):
+        for name in type(value).model_fields:
+            yield from _find_elision(f"{key}.{name}", getattr(value, name))
+    elif value is True and key.endswith(".elide"):
+        yield key
 
 
 def check_repeated(results: Results, run: FinishedRun, digest: str) -> None:

@@ -15,6 +15,7 @@ from pathlib import Path
 from time import process_time
 from typing import Any, Protocol, TypeVar
 
+from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.experiments.results.event_files import StoredEvents, recorder_for
 from feitian_sim.experiments.results.manifest import RunRecord
@@ -220,6 +221,8 @@ def failure_reason(error: Exception) -> str:
     if isinstance(error, EnvironmentFailure):
         raise error
     if isinstance(error, PluginError):
+        return PluginReason(error)
+    if isinstance(error, InvariantViolated) and error.violation.invariant == ASSERTION:
         return PluginReason(error)
     # The message of a ScenarioError names its place by itself, down to the line of a user-defined class.
     return str(error) if isinstance(error, ScenarioError) else f"{type(error).__name__}: {error}"

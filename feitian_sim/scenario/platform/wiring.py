@@ -19,6 +19,7 @@ from feitian_sim.authority import Authorizer, CredentialIssuer
 from feitian_sim.authority.renewal import Renewals
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.checking.checker import Checker
+from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import triggers
@@ -92,7 +93,7 @@ from feitian_sim.scenario.plugins.components import DEFAULT, create_replacements
 from feitian_sim.scenario.plugins.custom_items import instantiate
 from feitian_sim.scenario.plugins.custom_load_code import LoadCode
 from feitian_sim.scenario.plugins.custom_parts import with_bound_policies
-from feitian_sim.scenario.plugins.loader import blaming
+from feitian_sim.scenario.plugins.loader import blaming, find_failed_assertion
 from feitian_sim.scenario.roles import bare_machines, list_spares, machines_added_later, roles
 from feitian_sim.workloads.custom import is_controller
 
@@ -575,9 +576,15 @@ class Platform:
                 self.sim.emit(reported)
 
     def simulate(self) -> None:
-        """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""
+        """Run to the end of the scenario. Raises InvariantError for the first invariant or user's assertion that fails."""
         with self.sim.activate(), nullcontext() if self.checker is None else self.checker.watching(lambda: self.sim.now):
-            self._simulate()
+            try:
+                self._simulate()
+            except AssertionError as error:
+                classes = tuple(part.own for part in self._loaded.policies)
+                if (violation := find_failed_assertion(error, classes, self.sim.now)) is None:
+                    raise
+                raise InvariantViolated(violation) from error
 
     def dissolve(self) -> None:
         """Free the memory of a run that is over and no longer needed.

@@ -27,6 +27,7 @@ from typing import Any, get_type_hints
 
 from pydantic import BaseModel, ConfigDict, TypeAdapter, ValidationError, create_model
 
+from feitian_sim.checking.invariant import ASSERTION, Violation
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.errors import FeitianError, PluginError
@@ -40,6 +41,7 @@ from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
 _STANDARD_LIBRARY = Path(ast.__file__).parent
+_PACKAGE = Path(__file__).parents[2]
 #: The plug-in files that were executed inside :func:`unloading_user_modules`.
 _executed_files: ContextVar[list[Path]] = ContextVar("executed_plugin_files")
 
@@ -244,6 +246,24 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
             is_deliberate = isinstance(error, FeitianError) and not isinstance(error, PluginError)
             return ScenarioProblems([problem]) if is_deliberate else PluginFailure([problem])
     return None
+
+
+def find_failed_assertion(error: AssertionError, classes: tuple[OwnClass, ...], time_ns: int) -> Violation | None:
+    """Return the violation that a failed ``assert`` of the user stands for; None if the assertion is the simulator's."""
+    # The error of a SimPy process is raised again, as a copy, by whatever waits for the process.
+    while isinstance(error.__cause__, AssertionError):
+        error = error.__cause__
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    file = Path(frame.filename)
+    # A session's classes can use code of any cell of the notebook.
+    is_outside = is_user_source(file) and not file.is_relative_to(_PACKAGE) and not file.is_relative_to(_STANDARD_LIBRARY)
+    is_in_session = is_outside and any(own.is_in_session for own in classes)
+    if not is_in_session and not any(frame.filename in _files_of(own) for own in classes):
+        return None
+    # The text becomes part of the digest, so it must depend neither on the current folder nor on memory addresses.
+    text = re.sub(r" at 0x[0-9a-f]+", "", str(error))
+    statement = frame.line or "assert"
+    return Violation(ASSERTION, f"{file.name}:{frame.lineno}", statement, time_ns, text or statement)
 
 
 def _files_of(own: OwnClass) -> Iterator[str]:

@@ -1,0 +1,293 @@
+"""Export of the messages of a run as a Mermaid sequence diagram (https://mermaid.js.org/syntax/sequenceDiagram.html).
+
+Results store no messages, so the run is repeated. Each process is a participant, and the arrows are in the order in which
+the messages were sent. Notes show faults, stops, restarts, new leaders, calls that ended without a reply, and a violation.
+"""
+
+from __future__ import annotations
+
+import re
+import textwrap
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from math import inf
+from pathlib import Path
+from typing import NamedTuple
+
+from feitian_sim.experiments.answer.triggers import fault_windows, list_triggers
+from feitian_sim.experiments.replay.message_recording import CLIENT_ROLE, MAX_MESSAGES, Message, MessageRecording, Process
+from feitian_sim.experiments.replay.repetition import Repetition, repeat_run
+from feitian_sim.experiments.runs.progress import Listener
+from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.report.data.series import natural_order
+from feitian_sim.report.data.stored_run import StoredRun
+
+#: Characters that Mermaid or Markdown may take for syntax. A colon is harmless before a space.
+_SPECIAL = re.compile(r"[^\w ,.:()\[\]=/+'…-]|:(?! )")
+_ARROWS = {"call": "->>", "reply": "-->>", "one-way": "-)"}
+#: A label has the time of arrival if the message took at least this long.
+_LATE_NS = MILLISECOND
+#: Characters in a line of a note.
+_NOTE_WIDTH = 48
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Selection:
+    """The time window and the processes of a diagram. The default window is the second after the first fault."""
+
+    from_s: float | None = None
+    to_s: float | None = None
+    #: Roles such as ``nuwa.server``, or their first parts such as ``nuwa``; empty for all.
+    roles: Sequence[str] = ()
+    #: Machines or racks; empty for all.
+    machines: Sequence[str] = ()
+
+    def includes(self, process: Process) -> bool:
+        """Return whether a process has one of the roles and runs on one of the machines."""
+        has_role = not self.roles or any(_is_within(process.role, role, ".") for role in self.roles)
+        return has_role and (not self.machines or any(_is_within(process.machine, name, "/") for name in self.machines))
+
+
+@dataclass(frozen=True, slots=True)
+class Diagram:
+    """A sequence diagram in Mermaid's language."""
+
+    text: str
+    message_count: int
+    #: Sentences on the messages that it does not show.
+    omissions: tuple[str, ...]
+
+
+class _Note(NamedTuple):
+    time_ns: int
+    #: Orders the lines of one instant.
+    position: float
+    #: Empty for all participants.
+    processes: Sequence[Process]
+    text: str
+
+
+def draw_sequence(directory: Path, run: int, selection: Selection, listener: Listener | None = None) -> Diagram:
+    """Repeat a run, and return the diagram of the messages whose sender and receiver are both selected.
+
+    Raises ScenarioError for an unknown role or machine, and if there is no such message or more than ``MAX_MESSAGES``.
+    Raises EnvironmentFailure if the run cannot be repeated.
+    """
+    stored = StoredRun(directory, run)
+    recording = MessageRecording(*_choose_window(stored, selection))
+    repetition = repeat_run(stored.results, stored.made, recording.subscribe, listener)
+    _check_names(selection, recording)
+    chosen = {
+        address for pair in recording.counts for address in pair if selection.includes(recording.get_process(address))
+    }
+    messages = [message for message in recording.messages if {message.sender, message.receiver} <= chosen]
+    omissions = tuple(_list_omissions(recording, chosen, repetition))
+    if not messages:
+        advice = "Choose another time with --from and --to, or more processes with --role and --machine."
+        raise ScenarioError(
+            "\n".join([f"the chosen processes exchange no message {_name(recording)}.", *omissions, advice])
+        )
+    if len(messages) > MAX_MESSAGES:
+        raise ScenarioError(_advise_narrowing(recording, chosen, messages[MAX_MESSAGES].sent_ns))
+    processes = {recording.get_process(address) for message in messages for address in (message.sender, message.receiver)}
+    participants = sorted(processes, key=_order_process)
+    notes = [*_list_triggers(stored, recording, participants), *_list_changes(recording, participants)]
+    end_ns = _to_ns(stored.duration_s)
+    if repetition.violation and recording.covers(end_ns):
+        notes.append(_Note(end_ns, inf, (), f"FAILED: {repetition.violation}"))
+    lines = [
+        "sequenceDiagram",
+        f"title {_escape(f'Messages {_name(recording)}')}",
+        *(f"%% {omission}" for omission in omissions),
+        *_format_participants(participants),
+        *_format_steps(recording, participants, messages, notes),
+    ]
+    settings = '%%{init: {"sequence": {"mirrorActors": false}}}%%'
+    return Diagram(settings + "\n" + "\n  ".join(lines), len(messages), omissions)
+
+
+# Selecting
+
+
+def _is_within(name: str, whole: str, separator: str) -> bool:
+    return name == whole or name.startswith(whole + separator)
+
+
+def _to_ns(time_s: float) -> int:
+    return round(time_s * SECOND)
+
+
+def _format_seconds(time_ns: int) -> str:
+    return f"{time_ns / SECOND:.6f}".rstrip("0").rstrip(".") + " s"
+
+
+def _name(recording: MessageRecording) -> str:
+    return f"from {_format_seconds(recording.from_ns)} to {_format_seconds(recording.to_ns)}"
+
+
+def _choose_window(stored: StoredRun, selection: Selection) -> tuple[int, int]:
+    """Return the first and the last nanosecond of the window. It lasts one second unless both are given."""
+    from_s = selection.from_s
+    if from_s is None:
+        first_fault_s = min((window.start_s for window in fault_windows(stored.tables, stored.duration_s)), default=0.0)
+        is_before_end = first_fault_s < min(stored.duration_s, inf if selection.to_s is None else selection.to_s)
+        from_s = first_fault_s if is_before_end else max(0.0, min(selection.to_s or inf, stored.duration_s) - 1)
+    to_s = from_s + 1 if selection.to_s is None else selection.to_s
+    stored.check_span(from_s, to_s)
+    return _to_ns(from_s), _to_ns(min(to_s, stored.duration_s))
+
+
+def _check_names(selection: Selection, recording: MessageRecording) -> None:
+    roles = sorted({process.role for process in recording.processes.values()})
+    for role in selection.roles:
+        if not any(_is_within(known, role, ".") for known in roles):
+            raise ScenarioError(f"no process with messages has the role {role!r}; the roles are: {', '.join(roles)}")
+    machines = sorted({process.machine for process in recording.processes.values()}, key=natural_order)
+    for machine in selection.machines:
+        if not any(_is_within(known, machine, "/") for known in machines):
+            examples = ", ".join(machines[:8])
+            raise ScenarioError(
+                f"no process with messages runs on {machine!r}; name a rack, or a machine such as {examples}"
+            )
+
+
+def _format_counts(counts: Counter[str]) -> str:
+    listed = [f"{name} ({count:,})" for name, count in counts.most_common(8)]
+    return ", ".join(listed) + (", and others" if len(counts) > len(listed) else "")
+
+
+def _advise_narrowing(recording: MessageRecording, chosen: set[str], first_excess_ns: int) -> str:
+    total = 0
+    by_role: Counter[str] = Counter()
+    by_machine: Counter[str] = Counter()
+    for (sender, receiver), count in recording.counts.items():
+        if {sender, receiver} <= chosen:
+            total += count
+            by_role[recording.get_process(sender).role] += count
+            by_machine[recording.get_process(sender).machine] += count
+    lines = [
+        f"there are {total:,} messages {_name(recording)}, and a diagram shows at most {MAX_MESSAGES}. Narrow the choice:",
+        f"  --role ROLE     messages sent by each role: {_format_counts(by_role)}",
+        f"  --machine NAME  messages sent by each machine: {_format_counts(by_machine)}",
+    ]
+    last_ns = (first_excess_ns - 1) // 1000 * 1000
+    if last_ns > recording.from_ns:
+        lines.append(f"  --from {format_duration(recording.from_ns)} --to {format_duration(last_ns)}  is short enough")
+    return "\n".join(lines)
+
+
+def _list_omissions(recording: MessageRecording, chosen: set[str], repetition: Repetition) -> Iterator[str]:
+    others: Counter[str] = Counter()
+    for pair, count in recording.counts.items():
+        if len(outside := set(pair) - chosen) == 1 and pair[0] != pair[1]:
+            others[recording.get_process(outside.pop()).role] += count
+    if others:
+        yield f"Not shown: {counted(others.total(), 'message')} to or from other processes: {_format_counts(others)}."
+    if repetition.eliding_keys:
+        yield (
+            "Heartbeats that are certain to arrive are not simulated, and so not shown. To see them, run the scenario "
+            f"with these keys set to false: {', '.join(repetition.eliding_keys)}."
+        )
+    for subsystem in repetition.batched:
+        yield f"The batched model of {subsystem} has no messages. To see them, set {subsystem}.model to explicit."
+
+
+# Notes
+
+
+def _list_triggers(stored: StoredRun, recording: MessageRecording, participants: Sequence[Process]) -> Iterator[_Note]:
+    """Yield the starts and ends of faults and operations, and the earlier faults that still affect a participant."""
+    windows = fault_windows(stored.tables, stored.duration_s)
+    for trigger in list_triggers(stored.tables):
+        start_ns = _to_ns(trigger.start_s)
+        end_ns = None if trigger.end_s is None else _to_ns(trigger.end_s)
+        if start_ns > recording.to_ns or (end_ns is not None and end_ns < recording.from_ns):
+            continue
+        targets = [
+            window.target for window in windows if (window.kind, window.start_s) == (trigger.kind, trigger.start_s)
+        ]
+        places = stored.places_named(" ".join(targets))
+        affected = [process for process in participants if stored.machines.get(process.machine) in places]
+        if recording.covers(start_ns):
+            yield _Note(start_ns, -1, affected, trigger.text)
+        elif affected or not places:
+            yield _Note(start_ns, -1, affected, f"{trigger.text}, not yet ended")
+        if end_ns is not None and end_ns > start_ns and recording.covers(end_ns):
+            yield _Note(end_ns, -1, affected, f"end of {trigger.name}")
+
+
+def _list_changes(recording: MessageRecording, participants: Sequence[Process]) -> Iterator[_Note]:
+    seen = set()
+    for change in recording.changes:
+        process = recording.get_process(change.address)
+        # Each port of a process reports its stop and its restart.
+        key = (change.time_ns, process, change.text, change.peer)
+        if (
+            key not in seen
+            and process in participants
+            and recording.get_process(change.peer or change.address) in participants
+        ):
+            seen.add(key)
+            yield _Note(change.time_ns, change.position, [process], change.text)
+
+
+# Mermaid
+
+
+def _escape(text: str) -> str:
+    return _SPECIAL.sub(lambda match: f"#{ord(match[0])};" if match[0].isprintable() else " ", text)
+
+
+def _order_process(process: Process) -> tuple[object, ...]:
+    return process.role != CLIENT_ROLE, process.role, natural_order(process.machine), natural_order(process.name)
+
+
+def _format_participants(participants: Sequence[Process]) -> Iterator[str]:
+    """Label each process with its role and machine, and with its name if it is a client or those are ambiguous."""
+    counts = Counter((process.role, process.machine) for process in participants)
+    for number, process in enumerate(participants):
+        label = [process.role, process.machine]
+        if process.role == CLIENT_ROLE or counts[process.role, process.machine] > 1:
+            label.insert(1, process.name)
+        yield f"participant p{number} as {'<br/>'.join(map(_escape, label))}"
+
+
+def _format_steps(
+    recording: MessageRecording, participants: Sequence[Process], messages: Sequence[Message], notes: Sequence[_Note]
+) -> Iterator[str]:
+    numbers = {process: number for number, process in enumerate(participants)}
+    steps: list[tuple[int, float, str]] = []
+    for message in messages:
+        sender = numbers[recording.get_process(message.sender)]
+        receiver = numbers[recording.get_process(message.receiver)]
+        arrow = _ARROWS[message.kind]
+        if not message.arrivals_ns and not message.is_in_transit:
+            arrow = "--x" if message.kind == "reply" else "-x"
+        label = _escape(_format_label(message, recording.from_ns))
+        steps.append((message.sent_ns, message.position, f"p{sender}{arrow}p{receiver}: {label}"))
+    for note in notes:
+        covered = sorted(numbers[process] for process in note.processes or participants)
+        span = f"p{covered[0]},p{covered[-1]}" if covered[1:] else f"p{covered[0]}"
+        text = f"{_format_offset(note.time_ns, recording.from_ns)}: {note.text}"
+        label = "<br/>".join(map(_escape, textwrap.wrap(text, _NOTE_WIDTH, max_lines=8, placeholder=" …")))
+        steps.append((note.time_ns, note.position, f"Note over {span}: {label}"))
+    return (line for _, _, line in sorted(steps, key=lambda step: step[:2]))
+
+
+def _format_offset(time_ns: int, from_ns: int) -> str:
+    return f"{(time_ns - from_ns) / MILLISECOND:+,.1f} ms"
+
+
+def _format_label(message: Message, from_ns: int) -> str:
+    parts = [f"{_format_offset(message.sent_ns, from_ns)}: {message.text}"]
+    arrivals_ns = message.arrivals_ns
+    if len(arrivals_ns) > 1 or (arrivals_ns and arrivals_ns[0] - message.sent_ns >= _LATE_NS):
+        parts.append("arrives at " + " and ".join(_format_offset(time_ns, from_ns) for time_ns in arrivals_ns))
+    if message.is_ignored:
+        parts.append("too late")
+    if message.is_in_transit:
+        parts.append("in transit when the run ends")
+    return ", ".join(parts)
