@@ -25,7 +25,9 @@ def read_plugin_files(parts: Iterable[OwnPart]) -> dict[str, bytes]:
     contents = {}
     for part in parts:
         relative = Path(part.reference.rpartition(":")[0])
-        if not part.own.is_in_session and not relative.is_absolute() and ".." not in relative.parts:
+        if not part.own.is_in_session and not relative.is_absolute():
+            if not is_plain_name(str(relative)):
+                relative = Path(INPUTS, copy_name(str(relative)))
             for file in (part.file, *imported_beside(part.file)):
                 target = relative.parent / file.relative_to(part.file.parent)
                 contents[target.as_posix()] = file.read_bytes()

@@ -16,7 +16,7 @@ import re
 import sys
 import traceback
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field, fields, is_dataclass, replace
 from hashlib import sha256
@@ -33,6 +33,7 @@ from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.errors import FeitianError, PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, is_plain_name
 from feitian_sim.runtime.lint import ScenarioProblems, nearest, suggestion
 from feitian_sim.scenario.plugins.results import LAST_CALLED, guard_results
 from feitian_sim.scenario.plugins.session_classes import PREFIX, active_classes
@@ -102,6 +103,9 @@ def load_class(reference: str, base_dir: Path, position: Position, contract: typ
         raise _rejected(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     if reference.startswith(PREFIX):
         return replace(_from_session(reference, position), contract=contract)
+    if not is_plain_name(match["file"]) and (stored := base_dir / INPUTS / copy_name(match["file"])).is_file():
+        # A results folder has a copy of a file that was outside the folder of its scenario.
+        file = stored
     text = _source_text(file, match["file"], position)
     code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
     if trust_level() is Trust.READ:
@@ -263,6 +267,9 @@ def find_failed_assertion(error: AssertionError, classes: tuple[OwnClass, ...], 
     # The text becomes part of the digest, so it must depend neither on the current folder nor on memory addresses.
     text = re.sub(r" at 0x[0-9a-f]+", "", str(error))
     statement = frame.line or "assert"
+    with suppress(SyntaxError):
+        if isinstance(node := ast.parse(statement).body[0], ast.Assert):
+            statement = f"assert {ast.unparse(node.test)}"
     return Violation(ASSERTION, f"{file.name}:{frame.lineno}", statement, time_ns, text or statement)
 
 
