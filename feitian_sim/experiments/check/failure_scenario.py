@@ -15,7 +15,7 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
@@ -82,6 +82,8 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
     trial, finding = shrunk.replayable, shrunk.finding
     name = f"{generator.loaded.scenario.name}-{finding.invariant.lower()}-seed-{first.seed}"
     claim = f"Does {finding.invariant} hold: {finding.claim}?"
+    if finding.invariant == ASSERTION:
+        claim = f"Does the assertion in {finding.name} hold?"
     text = text_in_folder(generator.document(trial, name, claim), generator.loaded, folder)
     # The same seed gives another failure under another profile or with another content of the scenario.
     path = child(folder, f"{name}-{generator.profile}-{generator.loaded.config_hash}.yaml")

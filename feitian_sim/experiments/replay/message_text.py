@@ -19,7 +19,10 @@ _MAX_DEPTH = 3
 
 
 def format_message(message: object) -> str:
-    """Return the class of a message with its short fields, or a plain value as it is written. ``…`` marks omissions."""
+    """Return the class of a message with its short fields, or a plain value as it is written.
+
+    In a user's message, ``…`` marks what is left out. A built-in message shows only its first short fields.
+    """
     if not is_dataclass(message):
         text = _format_value(message, depth=0)
         return type(message).__name__ if text == _OMITTED else text
@@ -30,7 +33,8 @@ def format_message(message: object) -> str:
     for field in fields(message):
         value = _format_value(getattr(message, field.name, None), depth=1)
         text = f"{field.name}={value}"
-        is_detail = value in (_OMITTED, "None", "''", "()") or field.name.endswith("_ns") or field.name == "wire_bytes"
+        is_blank = _OMITTED in value or value in ("None", "''", "()")
+        is_detail = is_blank or field.name.endswith("_ns") or field.name == "wire_bytes"
         if len(text) > remaining or (is_built_in and is_detail):
             has_omissions = True
         else:
@@ -38,7 +42,7 @@ def format_message(message: object) -> str:
             remaining -= len(text)
     if not shown:
         return type(message).__name__
-    if has_omissions:
+    if has_omissions and not is_built_in:
         shown.append(_OMITTED)
     return f"{type(message).__name__}({', '.join(shown)})"
 

@@ -576,7 +576,7 @@ class Platform:
                 self.sim.emit(reported)
 
     def simulate(self) -> None:
-        """Run to the end of the scenario. Raises InvariantError for the first invariant or user's assertion that fails."""
+        """Run to the end of the scenario. Raises InvariantError when an invariant or a user's assertion fails."""
         with self.sim.activate(), nullcontext() if self.checker is None else self.checker.watching(lambda: self.sim.now):
             try:
                 self._simulate()
