@@ -1,7 +1,7 @@
 """Export of the messages of a run as a Mermaid sequence diagram (https://mermaid.js.org/syntax/sequenceDiagram.html).
 
 Results store no messages, so the run is repeated. Each process is a participant, and the arrows are in the order in which
-the messages were sent. Notes show faults, stops, restarts, new leaders, calls that ended without a reply, and a violation.
+the messages were sent. Notes show faults, stops, restarts, new leaders, calls without a reply, and a violation.
 """
 
 from __future__ import annotations
@@ -80,16 +80,14 @@ def draw_sequence(directory: Path, run: int, selection: Selection, listener: Lis
     recording = MessageRecording(*_choose_window(stored, selection))
     repetition = repeat_run(stored.results, stored.made, recording.subscribe, listener)
     _check_names(selection, recording)
-    chosen = {
-        address for pair in recording.counts for address in pair if selection.includes(recording.get_process(address))
-    }
+    addresses = {address for pair in recording.counts for address in pair}
+    chosen = {address for address in addresses if selection.includes(recording.get_process(address))}
     messages = [message for message in recording.messages if {message.sender, message.receiver} <= chosen]
     omissions = tuple(_list_omissions(recording, chosen, repetition))
     if not messages:
         advice = "Choose another time with --from and --to, or more processes with --role and --machine."
-        raise ScenarioError(
-            "\n".join([f"the chosen processes exchange no message {_name(recording)}.", *omissions, advice])
-        )
+        problem = f"the chosen processes exchange no message {_name(recording)}."
+        raise ScenarioError("\n".join([problem, *omissions, advice]))
     if len(messages) > MAX_MESSAGES:
         raise ScenarioError(_advise_narrowing(recording, chosen, messages[MAX_MESSAGES].sent_ns))
     processes = {recording.get_process(address) for message in messages for address in (message.sender, message.receiver)}
@@ -169,7 +167,7 @@ def _advise_narrowing(recording: MessageRecording, chosen: set[str], first_exces
             by_role[recording.get_process(sender).role] += count
             by_machine[recording.get_process(sender).machine] += count
     lines = [
-        f"there are {total:,} messages {_name(recording)}, and a diagram shows at most {MAX_MESSAGES}. Narrow the choice:",
+        f"there are {total:,} messages {_name(recording)}; a diagram shows at most {MAX_MESSAGES}. Narrow the choice:",
         f"  --role ROLE     messages sent by each role: {_format_counts(by_role)}",
         f"  --machine NAME  messages sent by each machine: {_format_counts(by_machine)}",
     ]
@@ -206,9 +204,8 @@ def _list_triggers(stored: StoredRun, recording: MessageRecording, participants:
         end_ns = None if trigger.end_s is None else _to_ns(trigger.end_s)
         if start_ns > recording.to_ns or (end_ns is not None and end_ns < recording.from_ns):
             continue
-        targets = [
-            window.target for window in windows if (window.kind, window.start_s) == (trigger.kind, trigger.start_s)
-        ]
+        key = (trigger.kind, trigger.start_s)
+        targets = [window.target for window in windows if (window.kind, window.start_s) == key]
         places = stored.places_named(" ".join(targets))
         affected = [process for process in participants if stored.machines.get(process.machine) in places]
         if recording.covers(start_ns):
@@ -225,11 +222,8 @@ def _list_changes(recording: MessageRecording, participants: Sequence[Process]) 
         process = recording.get_process(change.address)
         # Each port of a process reports its stop and its restart.
         key = (change.time_ns, process, change.text, change.peer)
-        if (
-            key not in seen
-            and process in participants
-            and recording.get_process(change.peer or change.address) in participants
-        ):
+        peer = recording.get_process(change.peer) if change.peer else process
+        if key not in seen and process in participants and peer in participants:
             seen.add(key)
             yield _Note(change.time_ns, change.position, [process], change.text)
 
