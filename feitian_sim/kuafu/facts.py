@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from feitian_sim.kernel import Fact, Owner, fact
@@ -270,6 +271,14 @@ class ProcessChanged(Fact):
 
     address: str
     text: str
+
+
+@fact("kuafu.leadership_exposed", canonical=False, detail=True)
+class LeadershipExposed(Fact):
+    """A user's server has started at ``address``. ``is_leader()`` returns whether it regards itself as a leader."""
+
+    address: str
+    is_leader: Callable[[], bool]
 
 
 @fact("kuafu.message_sent", canonical=False, detail=True)

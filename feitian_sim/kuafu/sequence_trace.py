@@ -34,7 +34,7 @@ class SequenceTracingEndpoint(Endpoint):
         else:
             self.sim.emit(PortOpened(address, self.machine.name, daemon.role, daemon.name))
             if daemon.incarnation > 1 and daemon.since_ns == self.now_ns:
-                self.sim.emit(ProcessChanged(address, "restarts"))
+                self.sim.emit(ProcessChanged(address, "the process restarts"))
 
     def _send(
         self,
@@ -70,5 +70,5 @@ class SequenceTracingEndpoint(Endpoint):
     def die(self) -> None:
         """See :class:`Endpoint`."""
         if not (self.owner.whole or self.owner).alive:
-            self.sim.emit(ProcessChanged(self.address, "stops"))
+            self.sim.emit(ProcessChanged(self.address, "the process stops"))
         super().die()

@@ -232,6 +232,7 @@ def old_results(tmp_path: Path) -> Path:
         "diff DIR",
         "compare DIR",
         "export perfetto",
+        "export sequence",
         "export wfformat",
     ],
 )

@@ -62,6 +62,7 @@ REPLAYS = {
     "diff": "{run} {other} -q",
     "resume": "{compare} -q --no-figures",
     "export perfetto": "{run} -q",
+    "export sequence": "{run} -q",
 }
 READS_RESULTS = {
     "status": "{compare}",

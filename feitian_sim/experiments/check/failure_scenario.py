@@ -32,7 +32,7 @@ from feitian_sim.scenario.platform.wiring import Platform
 #: Number of facts that are shown before a violation.
 _CONTEXT = 25
 #: Number of messages that the diagram of a failure shows before the last fault, or else before the violation.
-_MESSAGES_BEFORE_FAULT = 12
+_MESSAGES_BEFORE_FAULT = 24
 _LAST_MESSAGES = 40
 
 

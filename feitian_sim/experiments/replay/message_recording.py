@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
@@ -10,7 +11,15 @@ from feitian_sim.experiments.replay.message_text import format_message
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.call import CallError, Request
-from feitian_sim.kuafu.facts import MessageArrived, MessageSent, PortOpened, ProcessChanged, ResultArrived, ResultSent
+from feitian_sim.kuafu.facts import (
+    LeadershipExposed,
+    MessageArrived,
+    MessageSent,
+    PortOpened,
+    ProcessChanged,
+    ResultArrived,
+    ResultSent,
+)
 
 #: The most messages that a sequence diagram shows.
 MAX_MESSAGES = 200
@@ -53,6 +62,11 @@ class Message:
             return False
         return self.request.stage == "in-transit" and not self.request.end.connection.broken
 
+    @property
+    def is_lost(self) -> bool:
+        """Whether the message never reached its process, and was not on the network when the run ended."""
+        return not self.arrivals_ns and not self.is_in_transit
+
 
 class Change(NamedTuple):
     """Something that happened to the process at ``address``. For a call that failed, ``peer`` is the called address."""
@@ -80,6 +94,9 @@ class MessageRecording:
         #: Every process of the run that opened a port, by address.
         self.processes: dict[str, Process] = {}
         self._by_envelope: dict[object, Message] = {}
+        # Of users' servers, by address: how to query the leadership, and the last answer.
+        self._leadership_queries: dict[str, Callable[[], bool]] = {}
+        self._was_leader: dict[str, bool] = {}
         # By the number of the call.
         self._replies: dict[int, Message] = {}
         self._open_calls: dict[int, MessageSent] = {}
@@ -88,6 +105,9 @@ class MessageRecording:
         """Subscribe to the facts of a simulation before anything is built."""
         facts.subscribe(PortOpened, self._add_process)
         facts.subscribe(ProcessChanged, self._add_change)
+        facts.subscribe(LeadershipExposed, self._add_leadership_query)
+        for kind in (MessageSent, MessageArrived, ResultSent, ResultArrived):
+            facts.subscribe(kind, self._poll_leaders)
         facts.subscribe(MessageSent, self._add_message)
         facts.subscribe(MessageArrived, self._add_arrival)
         facts.subscribe(ResultSent, self._add_reply)
@@ -120,6 +140,18 @@ class MessageRecording:
         if self.covers(time_ns):
             self.changes.append(Change(self._position, time_ns, fact.address, fact.text))
 
+    def _add_leadership_query(self, _: int, fact: LeadershipExposed) -> None:
+        self._leadership_queries[fact.address] = fact.is_leader
+        self._was_leader[fact.address] = False
+
+    def _poll_leaders(self, time_ns: int, _: object) -> None:
+        """Note a user's server that has become a leader since the last message. It emits no fact when it does."""
+        for address, query in self._leadership_queries.items() if time_ns <= self.to_ns else ():
+            is_leader = query()
+            if is_leader and not self._was_leader[address]:
+                self._add_change(time_ns, ProcessChanged(address, "is now the leader"))
+            self._was_leader[address] = is_leader
+
     def _add_message(self, time_ns: int, fact: MessageSent) -> None:
         if fact.number and time_ns <= self.to_ns:
             self._open_calls[fact.number] = fact
@@ -146,9 +178,9 @@ class MessageRecording:
         if not self._count(time_ns, request.address, request.caller.address):
             return
         if fact.error is not None:
-            text = f"{request.payload_class.__name__} failed: {fact.error.kind}"
+            text = f"{format_message(request.message)} fails: {fact.error.kind}"
         elif fact.message is None:
-            text = f"{request.payload_class.__name__} done"
+            text = f"{format_message(request.message)} is done"
         else:
             text = format_message(fact.message)
         reply = Message(

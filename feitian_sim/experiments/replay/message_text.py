@@ -12,7 +12,7 @@ _OMITTED = "…"
 #: Maximum characters of one value, and of all fields of a user's message and of a built-in message.
 _MAX_VALUE_LENGTH = 40
 _MAX_USER_FIELDS_LENGTH = 100
-_MAX_BUILT_IN_FIELDS_LENGTH = 40
+_MAX_BUILT_IN_FIELDS_LENGTH = 30
 #: Maximum items of a collection, and maximum levels of values within values.
 _MAX_ITEMS = 5
 _MAX_DEPTH = 3
@@ -35,7 +35,11 @@ def format_message(message: object) -> str:
         text = f"{field.name}={value}"
         is_blank = _OMITTED in value or value in ("None", "''", "()")
         is_detail = is_blank or field.name.endswith("_ns") or field.name == "wire_bytes"
-        if len(text) > remaining or (is_built_in and is_detail):
+        if is_built_in and is_detail:
+            continue
+        if len(text) > remaining:
+            if is_built_in and shown:
+                break
             has_omissions = True
         else:
             shown.append(text)

@@ -11,6 +11,7 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 from math import inf
 from pathlib import Path
 from typing import NamedTuple
@@ -28,6 +29,7 @@ from feitian_sim.report.data.stored_run import StoredRun
 #: Characters that Mermaid or Markdown may take for syntax. A colon is harmless before a space.
 _SPECIAL = re.compile(r"[^\w ,.:()\[\]=/+'…-]|:(?! )")
 _ARROWS = {"call": "->>", "reply": "-->>", "one-way": "-)"}
+_LOST_ARROWS = {"call": "-x", "reply": "--x", "one-way": "-x"}
 #: A label has the time of arrival if the message took at least this long.
 _LATE_NS = MILLISECOND
 #: Characters in a line of a note.
@@ -211,7 +213,7 @@ def _list_triggers(stored: StoredRun, recording: MessageRecording, participants:
         if recording.covers(start_ns):
             yield _Note(start_ns, -1, affected, trigger.text)
         elif affected or not places:
-            yield _Note(start_ns, -1, affected, f"{trigger.text}, not yet ended")
+            yield _Note(start_ns, -1, affected, f"{trigger.text} (still in effect)")
         if end_ns is not None and end_ns > start_ns and recording.covers(end_ns):
             yield _Note(end_ns, -1, affected, f"end of {trigger.name}")
 
@@ -243,32 +245,36 @@ def _format_participants(participants: Sequence[Process]) -> Iterator[str]:
     """Label each process with its role and machine, and with its name if it is a client or those are ambiguous."""
     counts = Counter((process.role, process.machine) for process in participants)
     for number, process in enumerate(participants):
-        label = [process.role, process.machine]
-        if process.role == CLIENT_ROLE or counts[process.role, process.machine] > 1:
-            label.insert(1, process.name)
-        yield f"participant p{number} as {'<br/>'.join(map(_escape, label))}"
+        needs_name = process.role == CLIENT_ROLE or counts[process.role, process.machine] > 1
+        title = f"{process.role} {process.name}" if needs_name else process.role
+        yield f"participant p{number} as {_escape(title)}<br/>{_escape(process.machine)}"
 
 
 def _format_steps(
     recording: MessageRecording, participants: Sequence[Process], messages: Sequence[Message], notes: Sequence[_Note]
 ) -> Iterator[str]:
     numbers = {process: number for number, process in enumerate(participants)}
-    steps: list[tuple[int, float, str]] = []
-    for message in messages:
-        sender = numbers[recording.get_process(message.sender)]
-        receiver = numbers[recording.get_process(message.receiver)]
-        arrow = _ARROWS[message.kind]
-        if not message.arrivals_ns and not message.is_in_transit:
-            arrow = "--x" if message.kind == "reply" else "-x"
-        label = _escape(_format_label(message, recording.from_ns))
-        steps.append((message.sent_ns, message.position, f"p{sender}{arrow}p{receiver}: {label}"))
-    for note in notes:
-        covered = sorted(numbers[process] for process in note.processes or participants)
-        span = f"p{covered[0]},p{covered[-1]}" if covered[1:] else f"p{covered[0]}"
-        text = f"{_format_offset(note.time_ns, recording.from_ns)}: {note.text}"
-        label = "<br/>".join(map(_escape, textwrap.wrap(text, _NOTE_WIDTH, max_lines=8, placeholder=" …")))
-        steps.append((note.time_ns, note.position, f"Note over {span}: {label}"))
-    return (line for _, _, line in sorted(steps, key=lambda step: step[:2]))
+    steps: list[Message | _Note] = [*messages, *notes]
+    steps.sort(key=lambda step: (step.sent_ns if isinstance(step, Message) else step.time_ns, step.position))
+    # Consecutive notes of one instant on the same processes share a box.
+    for box, group in groupby(steps, lambda step: (step.time_ns, step.processes) if isinstance(step, _Note) else None):
+        texts = []
+        for step in group:
+            if isinstance(step, _Note):
+                texts.append(step.text)
+                continue
+            sender = numbers[recording.get_process(step.sender)]
+            receiver = numbers[recording.get_process(step.receiver)]
+            arrow = _LOST_ARROWS[step.kind] if step.is_lost else _ARROWS[step.kind]
+            yield f"p{sender}{arrow}p{receiver}: {_escape(_format_label(step, recording.from_ns))}"
+        if box is not None:
+            time_ns, processes = box
+            covered = sorted(numbers[process] for process in processes or participants)
+            span = f"p{covered[0]},p{covered[-1]}" if covered[1:] else f"p{covered[0]}"
+            when = _format_offset(time_ns, recording.from_ns) if recording.covers(time_ns) else _format_seconds(time_ns)
+            texts[0] = f"{when}: {texts[0]}"
+            lines = [line for text in texts for line in textwrap.wrap(text, _NOTE_WIDTH, max_lines=8, placeholder=" …")]
+            yield f"Note over {span}: {'<br/>'.join(map(_escape, lines))}"
 
 
 def _format_offset(time_ns: int, from_ns: int) -> str:
@@ -280,6 +286,8 @@ def _format_label(message: Message, from_ns: int) -> str:
     arrivals_ns = message.arrivals_ns
     if len(arrivals_ns) > 1 or (arrivals_ns and arrivals_ns[0] - message.sent_ns >= _LATE_NS):
         parts.append("arrives at " + " and ".join(_format_offset(time_ns, from_ns) for time_ns in arrivals_ns))
+    if message.is_lost:
+        parts.append("lost")
     if message.is_ignored:
         parts.append("too late")
     if message.is_in_transit:

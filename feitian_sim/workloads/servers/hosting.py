@@ -17,6 +17,7 @@ from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import find_code, invalid_result, invalid_yield
 from feitian_sim.kuafu import IncomingCall, Need
 from feitian_sim.kuafu.call import CallFailed
+from feitian_sim.kuafu.facts import LeadershipExposed
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.workloads.servers.events import LocalOperation
@@ -79,6 +80,7 @@ class HostedServer:
         self._started = process.machine.sim.event()
         for message_class in self._handlers:
             process.endpoint.subscribe(message_class, self._receive_notification, _ANY_CALLER)
+        process.machine.sim.trace(LeadershipExposed, process.address, lambda: self.is_leader)
         process.owner.process(self._start())
 
     def _start(self) -> Steps:
