@@ -6,7 +6,7 @@ from feitian_sim import Server, handles
 from feitian_sim.kernel.measures.plugin_metrics import record_metric
 from feitian_sim.workloads.custom import CustomLoad
 
-KEYS = 49
+KEYS = 3
 
 
 @dataclass

@@ -367,3 +367,8 @@ def test_the_digests_do_not_depend_on_the_number_of_jobs(tmp_path):
         for jobs in (1, 2)
     ]
     assert digests[0] == digests[1]
+
+
+def test_the_tutorial_shows_the_shipped_example():
+    tutorial = (REPOSITORY / "docs/tutorials/own-protocol.md").read_text(encoding="utf-8")
+    assert CHAIN.with_suffix(".py").read_text(encoding="utf-8") in tutorial
