@@ -446,7 +446,8 @@ def check(
     ``profile`` names the kind of faults. The search stops after three failing seeds, unless ``keep_going`` is set. With
     ``shrink``, these are minimized and written to ``output`` as scenarios. The first ``double`` seeds are repeated, also
     in another process, to check determinism. Raises ScenarioError for mistakes in the scenario, and if it fails without
-    any fault. A violation under faults is a result and raises nothing.
+    any fault; InvariantError, with a bug report, if your own ``assert`` fails then. A violation under faults is a result
+    and raises nothing.
     """
     from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
     from feitian_sim.experiments.check.seed_search import search_seeds

@@ -168,13 +168,11 @@ def test_an_assertion_in_a_handler_ends_a_run_like_an_invariant(scenario: Path, 
 
 @pytest.mark.parametrize("think", ["100ms", "2ms"])
 def test_the_commands_of_a_failed_check_work(scenario: Path, think: str, capsys: pytest.CaptureFixture[str]):
-    fault = "{kind: process-kill, at: 450ms, restart_after: 300ms, target: {role: plugin.counter}}"
-    settings = ["load[0].checks=true", f"load[0].think={think}", "duration=3s", f"faults=[{fault}]"]
-    settings += ["check={keep_faults: true, faults_until: 1s, converge: 1s}"]
-    command = ["check", str(scenario), "-n", "1", "-j", "1", "--double", "0", "-q"]
+    settings = ["load[0].checks=true", f"load[0].think={think}", "duration=3s", "check={faults_until: 1s, converge: 1s}"]
+    command = ["check", str(scenario), "--profile", "crash-heavy", "-n", "3", "-j", "1", "--double", "0", "-q"]
     command += [word for setting in settings for word in ("--set", setting)]
     assert invoke(command) == ExitCode.FAILED
-    report = capsys.readouterr().out
+    report = "seed " + capsys.readouterr().out.split("\nseed ")[1]
     assert locate_assertion("the count fell") in report
     assert "mend" not in report
     assert "workloads.request" not in report
@@ -192,6 +190,24 @@ def test_the_commands_of_a_failed_check_work(scenario: Path, think: str, capsys:
     if think == "100ms":
         assert invoke([*command, "--all"]) == ExitCode.FAILED
         assert "workloads.request" in capsys.readouterr().out
+
+
+def test_an_assertion_that_needs_no_fault_is_a_finding(scenario: Path, capsys: pytest.CaptureFixture[str]):
+    settings = ["--set", "load[0].deaf=true", "--set", "duration=3s", "--set", "check={faults_until: 1s, converge: 1s}"]
+    assert invoke(["check", str(scenario), *settings, "-q"]) == ExitCode.FAILED
+    report = capsys.readouterr().err
+    assert locate_assertion("cannot hear") in report
+    replay, export = (shlex.split(line)[1:] for line in report.splitlines() if line.startswith("    feitian "))
+    assert invoke(replay) == ExitCode.FAILED
+    assert invoke(export) == ExitCode.DONE
+    assert "Gossip" in capsys.readouterr().out
+
+
+def test_a_reply_that_dies_with_its_machine_is_lost(scenario: Path):
+    fault = {"kind": "machine-crash", "duration": "9s", "target": {"party": "emitter"}, "when": {"reply": "plugin.Count"}}
+    results = feitian_sim.run(scenario, overrides={"faults": [fault]}, figures=False)
+    text = feitian_sim.export_sequence(results, start="0s", trust=True).text
+    assert "p1--xp0" in text
 
 
 def test_only_plain_and_short_values_are_shown():

@@ -20,6 +20,7 @@ from feitian_sim.experiments.check.shrink import Shrinker
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.manifest import total_digest
 from feitian_sim.experiments.results.store import probe, wrapping_os_errors
+from feitian_sim.kernel import InvariantError
 
 #: Number of failing seeds that are shrunk; the others are only named.
 SHRUNK = 3
@@ -87,13 +88,23 @@ class Checked:
 
 
 def prepare(generators: Sequence[TrialGenerator], output: Path | None) -> None:
-    """Raise before the search if ``output`` cannot be written, or if a scenario fails even without faults."""
+    """Raise before the search if ``output`` cannot be written, or if a scenario fails even without faults.
+
+    If a user's assertion fails without random faults, the error is an InvariantError with the bug report.
+    """
     if output is not None:
         with wrapping_os_errors(output):
             probe(output)
     for generator in generators:
         reject_idle_invariants(generator)
-        check_without_faults(generator)
+        finding = check_without_faults(generator)
+        if finding.failed:
+            report = f"{finding.label} at {finding.time_ns / 1e9:.6f} s: {finding.text}"
+            if output is not None:
+                faultless = TrialGenerator(generator.loaded, "none")
+                shrunk = Shrinker(faultless, faultless.trial(finding.seed), finding).run()
+                report = keep(faultless, shrunk, finding, output).format_report()
+            raise InvariantError(f"{generator.loaded.path} fails before any random fault is tried\n\n{report}")
 
 
 def conclude(

@@ -31,7 +31,7 @@ from feitian_sim.scenario.platform.wiring import Platform
 
 #: Number of facts that are shown before a violation.
 _CONTEXT = 25
-#: Number of messages that the diagram of a failure shows before the last fault, or else before the violation.
+#: Number of messages that the diagram of a failure shows before a fault, or else before the violation.
 _MESSAGES_BEFORE_FAULT = 24
 _LAST_MESSAGES = 40
 
@@ -114,11 +114,11 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
 
 
 class _LastMessages:
-    """Records when the last messages of a run were sent, and when its last fault started."""
+    """Records when the last messages of a run were sent, and when its faults started."""
 
     def __init__(self) -> None:
         self._sent_ns: deque[int] = deque(maxlen=MAX_MESSAGES + 1)
-        self._fault_ns = 0
+        self._faults_ns: list[int] = []
 
     def subscribe(self, facts: FactBus) -> None:
         for kind in (MessageSent, ResultSent):
@@ -126,14 +126,13 @@ class _LastMessages:
         facts.subscribe("faults.started", self._note_fault)
 
     def _note_fault(self, time_ns: int, _: object) -> None:
-        self._fault_ns = time_ns
+        self._faults_ns.append(time_ns)
 
     def choose_window(self, end_ns: int) -> tuple[int, int] | None:
-        """Return a window up to ``end_ns`` whose messages fit into a diagram, from before the last fault if possible."""
+        """Return a window up to ``end_ns`` whose messages fit into a diagram, with as many faults as possible."""
         times_ns = list(self._sent_ns)
-        count = sum(time_ns >= self._fault_ns for time_ns in times_ns) + _MESSAGES_BEFORE_FAULT
-        if count > MAX_MESSAGES:
-            count = _LAST_MESSAGES
+        counts = (sum(time_ns >= fault_ns for time_ns in times_ns) for fault_ns in self._faults_ns)
+        count = next((after + _MESSAGES_BEFORE_FAULT for after in counts if after < MAX_MESSAGES), _LAST_MESSAGES)
         to_ns = (end_ns // MICROSECOND + 1) * MICROSECOND
         for time_ns in times_ns[-count:]:
             # Round times are easier to read and to edit, but they may include too many messages.

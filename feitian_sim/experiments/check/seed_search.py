@@ -16,7 +16,7 @@ from functools import cache
 from itertools import islice
 from pathlib import Path
 
-from feitian_sim.checking.invariant import Invariant
+from feitian_sim.checking.invariant import ASSERTION, Invariant
 from feitian_sim.experiments.check.cost_limits import scenario_limits
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.exposure import Exposure
@@ -255,10 +255,13 @@ def _invariants(generator: TrialGenerator) -> list[Invariant]:
 
 
 def check_without_faults(generator: TrialGenerator) -> Finding:
-    """Run the scenario without faults, and raise ScenarioError if it fails even then. Sets ``generator.warnings``."""
+    """Run the scenario without faults, and raise ScenarioError if it fails even then. Sets ``generator.warnings``.
+
+    A failed assertion of the user is returned instead: it is a finding, and no mistake in the scenario.
+    """
     faultless, exposure = TrialGenerator(generator.loaded, "none"), Exposure()
     finding = evaluate_trial(faultless, faultless.trial(generator.loaded.scenario.seed), exposure.subscribe)
-    if finding.failed:
+    if finding.failed and finding.invariant != ASSERTION:
         raise ScenarioError(
             f"{generator.loaded.path}: this scenario fails without any fault: {finding.label} at "
             f"{finding.time_ns / 1e9:.3f} s: {finding.text}. Correct that first; random faults were not tried"

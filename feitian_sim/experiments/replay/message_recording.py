@@ -60,7 +60,7 @@ class Message:
         """Whether the message was still on the network when the run ended."""
         if self.arrivals_ns or self.request is None:
             return False
-        return self.request.stage == "in-transit" and not self.request.end.connection.broken
+        return self.request.stage == "in-transit" and self.request.end.connection.plain
 
     @property
     def is_lost(self) -> bool:
@@ -93,6 +93,8 @@ class MessageRecording:
         self.counts: Counter[tuple[str, str]] = Counter()
         #: Every process of the run that opened a port, by address.
         self.processes: dict[str, Process] = {}
+        #: By time, the position at which the first fault of that instant started or ended.
+        self.fault_positions: dict[int, int] = {}
         self._by_envelope: dict[object, Message] = {}
         # Of users' servers, by address: how to query the leadership, and the last answer.
         self._leadership_queries: dict[str, Callable[[], bool]] = {}
@@ -103,6 +105,8 @@ class MessageRecording:
 
     def subscribe(self, facts: FactBus) -> None:
         """Subscribe to the facts of a simulation before anything is built."""
+        for fault_kind in ("faults.started", "faults.ended"):
+            facts.subscribe(fault_kind, self._add_fault)
         facts.subscribe(PortOpened, self._add_process)
         facts.subscribe(ProcessChanged, self._add_change)
         facts.subscribe(LeadershipExposed, self._add_leadership_query)
@@ -131,6 +135,9 @@ class MessageRecording:
             return False
         self.counts[sender, receiver] += 1
         return self.counts[sender, receiver] <= MAX_MESSAGES + 1
+
+    def _add_fault(self, time_ns: int, _: object) -> None:
+        self.fault_positions.setdefault(time_ns, self._position)
 
     def _add_process(self, _: int, fact: PortOpened) -> None:
         name = fact.process.partition("#")[0]

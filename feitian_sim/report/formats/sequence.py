@@ -26,8 +26,8 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.report.data.series import natural_order
 from feitian_sim.report.data.stored_run import StoredRun
 
-#: Characters that Mermaid or Markdown may take for syntax. A colon is harmless before a space.
-_SPECIAL = re.compile(r"[^\w ,.:()\[\]=/+'…-]|:(?! )")
+#: Characters that Mermaid or Markdown may take for syntax. A colon is harmless before a space or a digit.
+_SPECIAL = re.compile(r"[^\w ,.:()\[\]=/+'…-]|:(?![ \d])")
 _ARROWS = {"call": "->>", "reply": "-->>", "one-way": "-)"}
 _LOST_ARROWS = {"call": "-x", "reply": "--x", "one-way": "-x"}
 #: A label has the time of arrival if the message took at least this long.
@@ -211,11 +211,11 @@ def _list_triggers(stored: StoredRun, recording: MessageRecording, participants:
         places = stored.places_named(" ".join(targets))
         affected = [process for process in participants if stored.machines.get(process.machine) in places]
         if recording.covers(start_ns):
-            yield _Note(start_ns, -1, affected, trigger.text)
+            yield _Note(start_ns, recording.fault_positions.get(start_ns, 0) - 0.5, affected, trigger.text)
         elif affected or not places:
             yield _Note(start_ns, -1, affected, f"{trigger.text} (still in effect)")
         if end_ns is not None and end_ns > start_ns and recording.covers(end_ns):
-            yield _Note(end_ns, -1, affected, f"end of {trigger.name}")
+            yield _Note(end_ns, recording.fault_positions.get(end_ns, 0) - 0.5, affected, f"end of {trigger.name}")
 
 
 def _list_changes(recording: MessageRecording, participants: Sequence[Process]) -> Iterator[_Note]:
