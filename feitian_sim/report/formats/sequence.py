@@ -105,8 +105,7 @@ def draw_sequence(directory: Path, run: int, selection: Selection, listener: Lis
         *_format_participants(participants),
         *_format_steps(recording, participants, messages, notes),
     ]
-    settings = '%%{init: {"sequence": {"mirrorActors": false}}}%%'
-    return Diagram(settings + "\n" + "\n  ".join(lines), len(messages), omissions)
+    return Diagram("\n  ".join(lines), len(messages), omissions)
 
 
 # Selecting
@@ -223,9 +222,9 @@ def _list_changes(recording: MessageRecording, participants: Sequence[Process]) 
     for change in recording.changes:
         process = recording.get_process(change.address)
         # Each port of a process reports its stop and its restart.
-        key = (change.time_ns, process, change.text, change.peer)
+        key = (change.time_ns, process, change.text)
         peer = recording.get_process(change.peer) if change.peer else process
-        if key not in seen and process in participants and peer in participants:
+        if (change.peer or key not in seen) and process in participants and peer in participants:
             seen.add(key)
             yield _Note(change.time_ns, change.position, [process], change.text)
 
