@@ -361,9 +361,8 @@ def test_a_check_aims_at_the_servers_and_finds_the_missing_sync():
 @pytest.mark.slow
 def test_the_digests_do_not_depend_on_the_number_of_jobs(tmp_path):
     overrides = {"load[0].arrival.rate": "10/s", "expect": []}
-    vary = {"load[0].syncs": [True, False]}
     digests = [
-        feitian_sim.sweep(CHAIN, vary, overrides=overrides, jobs=jobs, output=tmp_path / str(jobs), figures=False).digest
+        feitian_sim.run(CHAIN, overrides=overrides, runs=2, jobs=jobs, output=tmp_path / str(jobs), figures=False).digest
         for jobs in (1, 2)
     ]
     assert digests[0] == digests[1]
