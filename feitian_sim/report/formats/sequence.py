@@ -214,7 +214,12 @@ def _list_triggers(stored: StoredRun, recording: MessageRecording, participants:
         elif affected or not places:
             yield _Note(start_ns, -1, affected, f"{trigger.text} (still in effect)")
         if end_ns is not None and end_ns > start_ns and recording.covers(end_ns):
-            yield _Note(end_ns, recording.fault_positions.get(end_ns, 0) - 0.5, affected, f"end of {trigger.name}")
+            yield _Note(
+                end_ns,
+                recording.fault_positions.get(end_ns, 0) - 0.5,
+                affected,
+                f"end of the {trigger.kind.replace('-', ' ')}",
+            )
 
 
 def _list_changes(recording: MessageRecording, participants: Sequence[Process]) -> Iterator[_Note]:
