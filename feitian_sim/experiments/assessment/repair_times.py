@@ -1,8 +1,9 @@
 """Times the repairs of a level beside the requests of the scenario's loads.
 
 Each loss is first simulated beside the mean of the loads, which is cheap and compares the units. That mean knows neither
-hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again
-beside requests, as in a run. The others keep their proportion to it.
+hot files, nor how much a closed load slows down during the repair. So the longest repair is simulated again beside
+requests, as in a run, and those that are nearly as long keep their proportion to it. A much shorter repair has another
+bottleneck, and is simulated again in the same way.
 """
 
 from __future__ import annotations
@@ -23,6 +24,8 @@ _MIN_REQUESTS = 10_000
 #: Beside writes, a repair ends about a tenth too early with that few.
 _MIN_REQUESTS_WITH_WRITES = 50_000
 _REQUESTS_PER_CLIENT = 200
+#: A repair that takes at least this share of the time of another is slowed by requests as that one is.
+_SIMILAR_RATIO = 0.85
 
 
 def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tuple[UnitLoss, ...]:
@@ -35,13 +38,16 @@ def time_losses(design: Design, level: str, weights: Mapping[str, float]) -> tup
     }
     if not simulated_loads(design.loaded.scenario) or not repaired:
         return tuple(losses.values())
-    name = max(repaired, key=lambda name: repaired[name].at_risk_s)
-    longest = repaired[name]
-    at_risk_s, has_ended = _time_beside_requests(design, longest, name)
-    waiting_s = _find_waiting_s(longest)
-    ratio = max(0.0, at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
-    for name, loss in repaired.items():
-        losses[name] = replace(_stretch(loss, ratio), outcome=loss.outcome if has_ended else RepairOutcome.UNFINISHED)
+    names = sorted(repaired, key=lambda name: -repaired[name].at_risk_s)
+    while names:
+        longest = repaired[names[0]]
+        at_risk_s, has_ended = _time_beside_requests(design, longest, names[0])
+        waiting_s = _find_waiting_s(longest)
+        ratio = max(0.0, at_risk_s - waiting_s) / (longest.at_risk_s - waiting_s)
+        while names and repaired[names[0]].at_risk_s >= _SIMILAR_RATIO * longest.at_risk_s:
+            name = names.pop(0)
+            outcome = repaired[name].outcome if has_ended else RepairOutcome.UNFINISHED
+            losses[name] = replace(_stretch(repaired[name], ratio), outcome=outcome)
     return tuple(losses.values())
 
 

@@ -130,4 +130,4 @@ def test_placing_by_fill_beats_placing_at_random_for_concurrent_writers(model):
 
 
 def test_a_late_source_does_not_lengthen_a_rebuild_that_its_target_limits():
-    assert run("late-source-of-a-rebuild").metrics[REPAIR_S] == pytest.approx(68, rel=0.1)
+    assert measure_mean(REPAIR_S, "late-source-of-a-rebuild") == pytest.approx(68, rel=0.1)
