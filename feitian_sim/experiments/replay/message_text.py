@@ -28,7 +28,7 @@ def format_message(message: object) -> str:
         return type(message).__name__ if text == _OMITTED else text
     is_built_in = type(message).__module__.startswith("feitian_sim.")
     remaining = _MAX_BUILT_IN_FIELDS_LENGTH if is_built_in else _MAX_USER_FIELDS_LENGTH
-    shown = []
+    shown: list[str] = []
     has_omissions = False
     for field in fields(message):
         value = _format_value(getattr(message, field.name, None), depth=1)
