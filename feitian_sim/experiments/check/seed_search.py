@@ -24,6 +24,7 @@ from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.executors import one_process, wait_for_any
+from feitian_sim.faults.swarm.swarm import can_draw_faults
 from feitian_sim.faults.swarm.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
@@ -268,4 +269,9 @@ def check_without_faults(generator: TrialGenerator) -> Finding:
         )
     if generator.profile != "none":
         generator.warnings = tuple(exposure.warnings(generator.loaded.scenario, generator.check))
+        if not can_draw_faults(generator.profile, generator.targets):
+            generator.warnings += (
+                f"the profile {generator.profile} injects NO fault, because nothing that it aims at runs in this "
+                "scenario. Choose another profile, such as swarm",
+            )
     return finding

@@ -112,7 +112,7 @@ class TrialGenerator:
         tolerated = [log.tolerated for log in self._custom_logs.values()]
         budget = check.budget.within(tolerated, log_sizes(loaded.scenario).values())
         self.check = self.check.model_copy(update={"budget": budget})
-        #: Loads that the faults do not test; known after the run without faults.
+        #: What the faults do not test; known after the run without faults.
         self.warnings: tuple[str, ...] = ()
         #: The remaining invariants, where the timeouts rule out some.
         self._only = self.check.invariants if check.invariants is None else None
@@ -149,6 +149,7 @@ class TrialGenerator:
             needs_wall_clocks=loaded.scenario.has_renewals,
             zones=_zones(loaded.scenario, where),
             survives_a_zone=_survives_a_zone(loaded.scenario, check.budget),
+            plugin_roles=tuple(self._plugin_roles),
         )
         self.targets = replace(self.targets, aim=aim(loaded.scenario, self.targets))
         #: Members that may be down in every replicated log.

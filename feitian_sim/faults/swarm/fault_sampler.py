@@ -60,6 +60,8 @@ class FaultTargets:
     zones: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     #: Whether the spread rule keeps all data readable without any one zone.
     survives_a_zone: bool = False
+    #: The roles of users' servers. Whether they elect leaders is unknown.
+    plugin_roles: tuple[str, ...] = ()
     aim: Aim = Aim()
 
     @property

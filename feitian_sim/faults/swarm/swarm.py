@@ -11,7 +11,7 @@ of every leader-election group stays healthy; the other machines may stay broken
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from types import MappingProxyType
 
 from feitian_sim.faults.cluster_names import rack_of
@@ -441,6 +441,11 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
 )
 
 
+def _select_targets(family: str, targets: FaultTargets) -> FaultTargets:
+    """Return the targets of a fault family. The families that aim at groups treat each role of users' servers as one."""
+    return replace(targets, groups=(*targets.groups, *targets.plugin_roles)) if family in _AIMED else targets
+
+
 def _can_inject(family: str, targets: FaultTargets) -> bool:
     """Return whether the cluster has the disks, roles or other targets that this fault family needs."""
     if family in _ON_DISKS and not targets.has_disks:
@@ -455,7 +460,12 @@ def _can_inject(family: str, targets: FaultTargets) -> bool:
         return bool(targets.zones)
     if family == "switch":
         return bool(targets.switches)
-    return family not in (*_AIMED, "member-link") or bool(targets.groups)
+    return family not in (*_AIMED, "member-link") or bool(_select_targets(family, targets).groups)
+
+
+def can_draw_faults(profile: str, targets: FaultTargets) -> bool:
+    """Return whether any fault family of the profile has a target."""
+    return any(_can_inject(family, targets) for family in PROFILES[profile].on)
 
 
 def _inject(family: str, draw: FaultSampler) -> list[Line]:
@@ -471,7 +481,7 @@ def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[s
         for family in FAMILIES
         if family in families and _can_inject(family, targets)
         for key in [stream_key(0, 0, "kinds", _STREAMS.get(family, family), "")]
-        for draw in [FaultSampler(Stream(key), targets, until_ns)] * _SAMPLES
+        for draw in [FaultSampler(Stream(key), _select_targets(family, targets), until_ns)] * _SAMPLES
         for line in _inject(family, draw)
     }
 
@@ -502,7 +512,12 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         if not likely or not _can_inject(family, targets):
             continue
         draw = FaultSampler(
-            stream(_STREAMS.get(family, family)), targets, until_ns, haste, stream(f"aim {family}"), timed_share
+            stream=stream(_STREAMS.get(family, family)),
+            targets=_select_targets(family, targets),
+            until_ns=until_ns,
+            haste=haste,
+            aiming=stream(f"aim {family}"),
+            timed_share=timed_share,
         )
         if not draw.chance(likely):
             continue
