@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 
 #: The shipped scenario that is checked if no file is given.
 _DEFAULT = "check/platform"
+#: Replaces the growth of the behaviours, which says nothing about a user's protocol.
+_PLATFORM_ONLY = "of the platform, not of your servers; more seeds can still find bugs in these"
 
 
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
@@ -231,9 +233,13 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...], everything:
         ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {counted(len(found.evaluated), 'invariant')}"),
-        ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second of simulation"),
-        ("behaviours", f"{len(found.behaviours):,}", _growth(found)),
     ]
+    if generator.loaded.policies:
+        rows.append(("your assertions", "active", "in every seed; not counted among the checks"))
+    speed = f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second of simulation"
+    rows.append(("events", f"{found.events:,}", speed))
+    growth = _PLATFORM_ONLY if generator.targets.plugin_roles else _growth(found)
+    rows.append(("behaviours", f"{len(found.behaviours):,}", growth))
     if unevaluated := checked.unevaluated:
         label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
         rows.append((label, str(len(unevaluated)), f"fails a check of {counted(ENOUGH_SEEDS, 'seed')} or more"))

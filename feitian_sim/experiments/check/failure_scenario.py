@@ -63,6 +63,8 @@ class SavedFailure:
         yield "    faults:" if shrunk.faults else "    faults: []"
         for fault in shrunk.trial.faults:
             yield f"      - {_format_inline(fault)}"
+        if shrunk.trial.seed != self.finding.seed:
+            yield f"    seed: {shrunk.trial.seed}  # fails with fewer faults than seed {self.finding.seed}"
         if everything:
             yield "\n  The last events:"
             yield from (f"    {line}" for line in self.facts)
