@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dis
+import linecache
 from functools import lru_cache
 from inspect import isgenerator, unwrap
 from types import CodeType, FrameType, TracebackType
@@ -19,7 +20,17 @@ def find_code(function: Any) -> CodeType | None:
 def place_of(program: object, method: str) -> str:
     """``file:line`` of a method, for error messages."""
     code = find_code(getattr(type(program), method, None))
-    return f"{code.co_filename}:{code.co_firstlineno}" if code is not None else type(program).__qualname__
+    return f"{code.co_filename}:{_find_def_line(code)}" if code is not None else type(program).__qualname__
+
+
+def _find_def_line(code: CodeType) -> int:
+    """Return the number of the line with a function's ``def``. Its code starts earlier if it has decorators."""
+    lines = linecache.getlines(code.co_filename)[code.co_firstlineno - 1 :]
+    if lines and lines[0].lstrip().startswith("@"):
+        for number, line in enumerate(lines, code.co_firstlineno):
+            if line.lstrip().startswith("def "):
+                return number
+    return code.co_firstlineno
 
 
 def invalid_result(policy: object, method: str, result: object, expected: str) -> PluginError:

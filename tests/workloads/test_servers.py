@@ -7,8 +7,10 @@ from textwrap import dedent, indent
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 import feitian_sim
+from feitian_sim.cli.check import check_command
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import ScenarioError
@@ -290,6 +292,7 @@ def test_a_mistake_in_a_handler_is_reported_with_its_line(tmp_path, statement, m
     ("server", "message"),
     [
         ("def ping(self, ping):  # here\n    return True", "returned True"),
+        ("@handles(Ping)\ndef ping(self, ping):  # here\n    return True", "returned True"),
         ("def start(self):\n    yield self.timeout('1s')  # here", "self.process"),
         ("def append(self, message):  # here\n    pass", "clashes"),
         ("def __init__(self):  # here\n    pass", "constructor"),
@@ -323,6 +326,7 @@ def _assert_reported(folder: Path, server: str, message: str, setup: str = "") -
     line = next(number for number, text in enumerate(lines, 1) if text.endswith("# here"))
     assert f"own.py:{line}" in str(caught.value)
     assert message in str(caught.value)
+    assert "mend the file" not in str(caught.value)
 
 
 @pytest.mark.parametrize(
@@ -356,6 +360,39 @@ def test_a_check_aims_at_the_servers_and_finds_the_missing_sync():
     assert "was acknowledged" in finding.text
     synced = TrialGenerator(load(CHAIN, ["load[0].arrival.rate=40/s"]))
     assert not evaluate_trial(synced, synced.trial(trial.seed)).failed
+
+
+def _check(scenario: Path, profile: str) -> str:
+    """Return the output of a short check."""
+    options = ["--set", "duration=9s", "--set", "check={}", "--seeds", "2", "--double", "0", "-j", "1", "--no-shrink"]
+    return (
+        CliRunner().invoke(check_command, [str(scenario), "--profile", profile, *options], catch_exceptions=False).output
+    )
+
+
+@pytest.mark.slow
+def test_the_profile_amnesia_restarts_the_servers(tmp_path):
+    server = """
+        def start(self):
+            self.note("started")
+            assert len(self.shared["notes"]) < 10, "restarted often"
+    """
+    assert "restarted often" in _check(_write(tmp_path, server), "amnesia")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("profile", "warns"), [("amnesia", True), ("network", False), ("none", False)])
+def test_a_check_warns_of_a_profile_without_targets(tmp_path, profile, warns):
+    scenario = tmp_path / "idle.yaml"
+    scenario.write_text(SCENARIO.partition("load:")[0])
+    assert ("injects NO fault" in _check(scenario, profile)) == warns
+
+
+@pytest.mark.slow
+def test_the_summary_of_a_check_says_what_it_does_not_count(tmp_path):
+    output = _check(_write(tmp_path, "pass"), "network")
+    assert "your assertions" in output
+    assert "not of your servers" in output
 
 
 @pytest.mark.slow

@@ -240,12 +240,11 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
     """
     if isinstance(error, ScenarioError) and type(error) not in (ScenarioError, PluginError):
         return None
-    files = {file: own for own in classes for file in _files_of(own)}
+    files = {file for own in classes for file in _files_of(own)}
     for frame in _frames(error, ScenarioError if isinstance(error, ScenarioError) else BaseException):
         if frame.filename in files:
-            remedy = f"; mend the file, or leave {files[frame.filename].reference} out"
             position = Position(frame.filename, frame.lineno or 1, 1)
-            problem = Problem(position, f"{_format(error)} (in {frame.name}){remedy}")
+            problem = Problem(position, f"{_format(error)} (in {frame.name})")
             # A plug-in raises an error of the simulator on purpose, for example when a cluster is too small for it.
             is_deliberate = isinstance(error, FeitianError) and not isinstance(error, PluginError)
             return ScenarioProblems([problem]) if is_deliberate else PluginFailure([problem])
@@ -387,7 +386,7 @@ def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
         raise
     except BaseException as error:
         line = next((frame.lineno or 1 for frame in _frames(error) if frame.filename == str(file)), 1)
-        message = f"{_format(error)} while the file is loaded; mend the file"
+        message = f"{_format(error)} while the file is loaded"
         raise _rejected(Position(str(file), line, 1), message) from None
     return module
 
