@@ -9,7 +9,8 @@ import feitian_sim
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome
 from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.report.data.curves import curves_of
-from feitian_sim.report.data.latencies import place_dots
+from feitian_sim.report.data.latencies import place_dots, place_value_dots
+from feitian_sim.report.data.series import Series
 from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.formats.time_plots import format_time_plot, format_time_plot_assets
 from tests.support.report.browser import chromium, tab
@@ -55,6 +56,8 @@ class Own(CustomLoad):
             return "down"
         record_metric("answer_s", 0.05)
         record_metric("queue_length", 3)
+        for value in (3, 0, -1):
+            record_metric("balance", value)
 """
 
 
@@ -117,15 +120,40 @@ def test_the_page_paints_the_dots_and_shows_one_under_the_pointer(failover):
     assert 2 < float(reading.split()[0]) < 7
 
 
-@pytest.mark.slow
-def test_a_latency_of_a_plugin_has_gaps_where_nothing_was_recorded(tmp_path):
+def _run_own_load(tmp_path, runs):
     (tmp_path / "own.py").write_text(OWN_LOAD, encoding="utf-8")
     (tmp_path / "own.yaml").write_text(
         "{name: own, duration: 12s, cluster: {racks: 1, machines_per_rack: 1},"
         ' load: [{kind: "own.py:Own", start: 1s, arrival: {kind: constant, rate: 50/s}}]}',
         encoding="utf-8",
     )
-    drawing = feitian_sim.run(tmp_path / "own.yaml", output=tmp_path, jobs=1).plot("plugin-metrics")
+    return feitian_sim.run(tmp_path / "own.yaml", output=tmp_path, runs=runs, jobs=1, figures=False)
+
+
+@pytest.mark.slow
+def test_the_values_of_a_plugin_are_drawn_as_they_were_recorded(tmp_path):
+    results = _run_own_load(tmp_path, runs=1)
+    recorded = results.table("plugin.sample").query("name == 'balance'")
+    drawing = results.plot("plugin-metrics")
+    dots = drawing.data().query("panel == 'balance'")
+    assert list(zip(dots.x, dots.y, strict=True)) == list(zip(recorded.time_s, recorded.value, strict=True))
+    axes = next(axes for axes in drawing.figure.axes if axes.get_ylabel() == "balance")
+    assert set(axes.lines[0].get_ydata()) == {3, 0, -1}
+
+
+def test_thinning_of_values_keeps_the_extremes_and_a_rare_value():
+    values = np.tile([0.0, 50.0], 50_000)
+    values[[123, 45_678, 90_000]] = [-7, 20, 51]
+    dots = place_value_dots(Series(np.linspace(0, 10, len(values)), values), duration_s=10)
+    assert len(dots.series.x) < 5000
+    assert set(dots.series.y) == {-7, 0, 20, 50, 51}
+    assert "100,000" in dots.format_label("gap")
+
+
+@pytest.mark.slow
+def test_the_mean_latency_of_a_plugin_is_labelled_and_has_gaps_where_nothing_was_recorded(tmp_path):
+    drawing = _run_own_load(tmp_path, runs=2).plot("plugin-metrics")
+    assert all(panel.label.startswith("mean") for panel in drawing.time_plot.panels)
     steps = _read_series(drawing, "answer_s", "run")
     is_silent = (steps.x < 1) | steps.x.between(4.05, 7.95)
     assert steps.y[is_silent].isna().all()

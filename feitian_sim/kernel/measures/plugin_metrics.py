@@ -48,6 +48,11 @@ def describe_plugin_metric(name: str) -> tuple[str, str]:
     return name.removesuffix(suffix).replace("_", " "), _UNITS.get(suffix, "")
 
 
+def is_count(name: str) -> bool:
+    """Return whether the values of a recorded name are increments, which are drawn as a running total."""
+    return name.endswith("_count")
+
+
 def find_plugin_metric(metric_id: str) -> Metric | None:
     """Return the metric ``plugin.NAME``, ``plugin.NAME.sum`` or ``plugin.NAME.last``; None for any other id."""
     if (match := _ID.fullmatch(metric_id)) is None:

@@ -22,11 +22,11 @@ from feitian_sim.experiments.runs.stored_requests import RequestOutcome, find_wo
 from feitian_sim.kernel.measures.columns import blocks, peek, row_count, select
 from feitian_sim.kernel.measures.incident import Effect, Trigger
 from feitian_sim.kernel.measures.metric import Column, Durations, Tables, rows
-from feitian_sim.kernel.measures.plugin_metrics import PluginSample, describe_plugin_metric
+from feitian_sim.kernel.measures.plugin_metrics import PluginSample, describe_plugin_metric, is_count
 from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, with_bins
 from feitian_sim.kernel.measures.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.report.data.byte_rates import align_to_samples, copy_rate, fit_windows_to_copies, operation_rate
-from feitian_sim.report.data.latencies import Dots, place_dots, trace_percentiles
+from feitian_sim.report.data.latencies import Dots, place_dots, place_value_dots, trace_percentiles
 from feitian_sim.report.data.machine_views import STATES, Changes, states
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
 from feitian_sim.report.data.run_data import read_document
@@ -126,6 +126,8 @@ class RunCurves:
     utilization: dict[str, Series] = field(default_factory=dict)
     #: By the name that a plug-in has recorded.
     recorded: dict[str, Series] = field(default_factory=dict)
+    #: The single values of those names, except for counts.
+    recorded_dots: dict[str, Dots] = field(default_factory=dict)
 
 
 def open_run(folder: Path) -> Tables:
@@ -168,6 +170,9 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
             curves.job_rates[name] = step_series(windows, [copy_rate(run, purpose, windows)])
     for name in sorted(set(run.column(PluginSample.kind, "name").tolist())):
         curves.recorded[name] = _trace_recorded(run, name, curves.triggers)
+        if not is_count(name):
+            recorded = rows(run.columns(PluginSample.kind), name=name)
+            curves.recorded_dots[name] = place_value_dots(Series(recorded["time_s"], recorded["value"]), run.duration_s)
     return curves
 
 
@@ -245,7 +250,7 @@ def _trace_recorded(run: Tables, name: str, triggers: Sequence[Trigger]) -> Seri
     samples = rows(run.columns(PluginSample.kind), name=name)
     windows = fit_bins(run.duration_s, _FINE_WINDOWS, triggers, np.sort(samples["time_s"]))
     sums = counts(samples["time_s"], windows, samples["value"])
-    if name.endswith("_count"):
+    if is_count(name):
         return step_series(windows, [np.cumsum(sums)])
     numbers = counts(samples["time_s"], windows)
     means = sums / np.where(numbers > 0, numbers, np.nan)

@@ -32,16 +32,23 @@ _ROWS_PER_DECADE = 6
 #: The rows of the grid reach from 1 µs to 12 days.
 _LOWEST_DECADE = -6
 _ROWS = 12 * _ROWS_PER_DECADE
+#: The rows of the grid for a linear axis, from the smallest to the largest value.
+_LINEAR_ROWS = 30
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Dots:
-    """The requests of a workload that have one outcome."""
+    """The requests of a workload that have one outcome, or the values that plug-ins have recorded under one name."""
 
-    #: The time (x) and the latency (y) of each request that is drawn, in seconds and in order of time.
+    #: The time in seconds (x) and the latency or value (y) of each dot that is drawn, in order of time.
     series: Series
-    #: The number of requests before thinning.
+    #: The number of dots before thinning.
     count: int
+
+    def format_label(self, name: str) -> str:
+        """Return the entry of the legend, which says if the dots were thinned out."""
+        drawn = len(self.series.x)
+        return name if drawn == self.count else f"{name} ({drawn:,} of {self.count:,})"
 
 
 def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[RequestOutcome, Dots]:
@@ -73,6 +80,31 @@ def place_dots(requests: LoadRequests, triggers: Sequence[Trigger]) -> dict[Requ
     return dots
 
 
+def place_value_dots(values: Series, duration_s: float) -> Dots:
+    """Return the dots of ``values``, which are in order of time, for a linear axis.
+
+    Of many values, these remain: the smallest and the largest of each moment, one in each cell of a grid over time and
+    value, and a uniform sample.
+    """
+    count = len(values.x)
+    if count <= _MAX_DOTS:
+        return Dots(series=values, count=count)
+    lots = _scramble(np.arange(count))
+    moments = _find_moments(values.x, duration_s)
+    heights = (values.y - values.y.min()) / (np.ptp(values.y) or 1.0)
+    cells = moments * _LINEAR_ROWS + np.minimum(heights * _LINEAR_ROWS, _LINEAR_ROWS - 1).astype(np.int64)
+    is_kept = lots < _MAX_DOTS / count
+    is_kept[_find_largest(moments, values.y)] = True
+    is_kept[_find_largest(moments, -values.y)] = True
+    is_kept[_find_largest(cells, -lots)] = True
+    return Dots(series=Series(values.x[is_kept], values.y[is_kept]), count=count)
+
+
+def _find_moments(times_s: Floats, duration_s: float) -> Column:
+    """Return the column of the grid for each time."""
+    return np.clip(times_s * (_MOMENTS / duration_s), 0, _MOMENTS - 1).astype(np.int64)
+
+
 def _scramble(rows: Column) -> Floats:
     """Return a number in [0, 1) for each row, which follows no rhythm of the requests (the mixer of SplitMix64)."""
     bits = (rows.astype(np.uint64) + np.uint64(1)) * np.uint64(0x9E3779B97F4A7C15)
@@ -83,7 +115,7 @@ def _scramble(rows: Column) -> Floats:
 
 def _select_dots(dots: Series, lots: Floats, count: int, duration_s: float) -> Column:
     """Return a mask of the dots that remain of ``count`` requests. ``lots`` choose among dots that are alike."""
-    moments = np.clip(dots.x * (_MOMENTS / duration_s), 0, _MOMENTS - 1).astype(np.int64)
+    moments = _find_moments(dots.x, duration_s)
     decades = np.log10(np.maximum(dots.y, 10.0**_LOWEST_DECADE)) - _LOWEST_DECADE
     cells = moments * _ROWS + np.minimum(decades * _ROWS_PER_DECADE, _ROWS - 1).astype(np.int64)
     is_kept: Column = lots < _MAX_DOTS / count

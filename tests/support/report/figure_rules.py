@@ -63,7 +63,8 @@ def _check_record(builder: FigureBuilder, drawing: Drawing) -> None:
         lines = [line for line in recorded.lines if line.style.dash != "none" or line.is_dots]
         for curve, line in zip(panel.curves, lines, strict=True):
             assert np.allclose(curve.get_xdata(), line.series.x / record.time_scale.factor)
-            # A dot of 0 is on the lower edge of the axis.
-            values = np.where(line.is_dots & (line.series.y == 0), recorded.limits[0], line.series.y)
+            # A dot of 0 is on the lower edge of a logarithmic axis.
+            is_on_edge = (line.is_dots and recorded.axis == "log") & (line.series.y == 0)
+            values = np.where(is_on_edge, recorded.limits[0], line.series.y)
             assert np.allclose(curve.get_ydata(), values / recorded.scale.factor, equal_nan=True)
             assert (curve.get_color(), curve.get_linestyle() == "-") == (line.style.colour, line.style.dash == "-")

@@ -264,9 +264,10 @@ class Panel:
     def dots(self, name: str, label: str, series: Series, series_style: SeriesStyle) -> None:
         """Draw a mark for each event, and record it. ``name`` is for the CSV file, and ``label`` for the legend.
 
-        Call it after the y axis has its limits. A value of 0 is on the lower edge, even if the axis is logarithmic.
+        Call it after the y axis has its limits. On a logarithmic axis, a value of 0 is on the lower edge.
         """
         is_plain = series_style.marker == "."
+        is_on_axis = (series.y > 0) | (self.axes.get_yscale() != "log")
         look: dict[str, Any] = {
             "color": series_style.colour,
             "linestyle": "none",
@@ -276,7 +277,7 @@ class Panel:
         }
         (line,) = self.axes.plot(
             series.x / self.x_scale.factor,
-            np.where(series.y > 0, series.y / self.y_scale.factor, self.axes.get_ylim()[0]),
+            np.where(is_on_axis, series.y / self.y_scale.factor, self.axes.get_ylim()[0]),
             markersize=1.7 if is_plain else 3.2,
             alpha=0.55 if is_plain else 0.9,
             zorder=3 if is_plain else 4,

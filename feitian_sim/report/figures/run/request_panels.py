@@ -10,7 +10,6 @@ from collections.abc import Mapping
 import numpy as np
 
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome
-from feitian_sim.report.data.curves import RunCurves
 from feitian_sim.report.data.latencies import Dots
 from feitian_sim.report.data.series import Floats
 from feitian_sim.report.data.variants import Variants
@@ -35,14 +34,9 @@ _LEGEND_LABELS = {RequestOutcome.SUCCEEDED: "one request", RequestOutcome.OPEN: 
 _HEADROOM = 1.4
 
 
-def _find_single_run(variants: Variants) -> RunCurves | None:
-    runs = [run for point in variants.shown for run in variants.read_runs(point)]
-    return runs[0] if len(runs) == 1 else None
-
-
 def collect_dots(variants: Variants) -> DotsByLoad:
     """Return the dots of the workloads that have single requests; none if the figure shows several runs."""
-    run = _find_single_run(variants)
+    run = overlays.find_single_run(variants)
     return {} if run is None else {load: run.dots[load] for load in sorted(run.loads) if load in run.dots}
 
 
@@ -61,7 +55,7 @@ def draw_dot_panels(builder: FigureBuilder, variants: Variants, dots: DotsByLoad
             if outcome is RequestOutcome.OPEN and own.series.largest < lowest_s:
                 builder.note(panel, series_name, own.series)
             else:
-                panel.dots(series_name, _label_dots(outcome, own), own.series, style)
+                panel.dots(series_name, own.format_label(_LEGEND_LABELS.get(outcome, series_name)), own.series, style)
 
 
 def _list_latencies_s(by_outcome: Mapping[RequestOutcome, Dots]) -> Floats:
@@ -75,16 +69,9 @@ def _list_latencies_s(by_outcome: Mapping[RequestOutcome, Dots]) -> Floats:
     return latencies_s
 
 
-def _label_dots(outcome: RequestOutcome, dots: Dots) -> str:
-    """Return the entry of the legend, which says if the dots were thinned out."""
-    label = _LEGEND_LABELS.get(outcome, _MARKS[outcome][0])
-    drawn = len(dots.series.x)
-    return label if drawn == dots.count else f"{label} ({drawn:,} of {dots.count:,})"
-
-
 def add_failure_rates(builder: FigureBuilder, variants: Variants) -> None:
     """Add the failed requests per second to the panels of a single run's request rates."""
-    run = _find_single_run(variants)
+    run = overlays.find_single_run(variants)
     if run is None:
         return
     for panel in builder.panels:

@@ -17,12 +17,22 @@ from matplotlib.patches import Patch
 
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.metric import Column
-from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric
+from feitian_sim.kernel.measures.plugin_metrics import describe_plugin_metric, is_count
 from feitian_sim.report.data.curves import PERCENTS, SHARES, Quantiles, RunCurves
+from feitian_sim.report.data.latencies import Dots
 from feitian_sim.report.data.series import Floats, Series, average_steps, mean_over_runs
 from feitian_sim.report.data.variants import SweepAxis, Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel
-from feitian_sim.report.figures.drawing.style import BLUE, DOTTED, SOLID, VARIANTS, VERMILLION, choose_styles, paper_style
+from feitian_sim.report.figures.drawing.style import (
+    BLUE,
+    DOTTED,
+    SOLID,
+    VARIANTS,
+    VERMILLION,
+    SeriesStyle,
+    choose_styles,
+    paper_style,
+)
 from feitian_sim.report.figures.drawing.time_axis import draw_time_axis, time_scale
 from feitian_sim.report.figures.drawing.units import (
     LOG_RANGE,
@@ -40,6 +50,8 @@ Figure = Callable[[Variants, Layout], Drawing | Omitted]
 _MARKERS = 6
 #: With more variants, the latency over time has only the p99.
 _MAX_VARIANTS_WITH_MEDIAN = 3
+#: Up to this number, recorded values get a larger mark than a dot.
+_MAX_LARGE_MARKS = 50
 _PER_S = Scale(1.0, "1/s")
 #: A key changes the offered load if it changes a load's throughput by this factor.
 _LOAD_RANGE = 1.2
@@ -74,6 +86,12 @@ def _collect_loads(
     """The same as :func:`_collect`, for the loads that have requests."""
     loads = {load for point in variants.shown for run in variants.read_runs(point) for load in run.loads}
     return {load: curves for load, curves in sorted(_collect(variants, read).items()) if load in loads}
+
+
+def find_single_run(variants: Variants) -> RunCurves | None:
+    """Return the run of a figure that shows only one; otherwise None."""
+    runs = [run for point in variants.shown for run in variants.read_runs(point)]
+    return runs[0] if len(runs) == 1 else None
 
 
 def _start(variants: Variants, layout: Layout, names: Sequence[str]) -> tuple[FigureBuilder, list[str], str]:
@@ -334,12 +352,39 @@ def draw_job_transfers(variants: Variants, layout: Layout) -> Drawing | Omitted:
 
 @with_few_variants
 def draw_plugin_metrics(variants: Variants, layout: Layout) -> Drawing | Omitted:
-    """The values that plug-ins have recorded, over time."""
+    """The values that plug-ins have recorded, over time. Several runs would hide each other's dots, and get means."""
     recorded = _collect(variants, lambda run: run.recorded)
-    panels = {name: (*describe_plugin_metric(name), curves) for name, curves in recorded.items()}
-    caption = "Mean recorded value in each bin; for a count, the running total."
-    texts = "plugin-metrics", "Metrics of plug-ins", caption
-    return _draw_over_time(variants, layout, panels, texts) if panels else Omitted("no plug-in has recorded a metric")
+    if not recorded:
+        return Omitted("no plug-in has recorded a metric")
+    single_run = find_single_run(variants)
+    dots = {} if single_run is None else single_run.recorded_dots
+    builder, names, note = _start(variants, layout, list(recorded))
+    steps: dict[str, StepCurves] = {}
+    with paper_style():
+        for name in names:
+            if name in dots:
+                _draw_recorded_values(builder, variants, name, dots[name])
+            else:
+                label, unit = describe_plugin_metric(name)
+                steps[name] = (f"total {label}" if is_count(name) else f"mean {label}", unit, recorded[name])
+        draw_step_panels(builder, variants, steps)
+    shown = "Mean of the recorded values in each bin" if single_run is None else "A mark for each recorded value"
+    caption = f"{shown}; for a count, the running total."
+    return finish_over_time(builder, variants, "plugin-metrics", "Metrics of plug-ins", caption + note)
+
+
+def _draw_recorded_values(builder: FigureBuilder, variants: Variants, name: str, dots: Dots) -> None:
+    label, unit = describe_plugin_metric(name)
+    lowest = min(0.0, float(dots.series.y.min()))
+    highest = max(0.0, float(dots.series.y.max()))
+    scale = scale_of(unit, max(highest, -lowest))
+    panel = builder.panel(name, scale_time(variants), scale, label)
+    # The margin keeps the marks of zeros clear of the time axis.
+    margin = 0.05 * (highest - lowest or scale.factor)
+    top = highest if highest > lowest else scale.factor
+    panel.axes.set_ylim((lowest - margin) / scale.factor, (top + margin) / scale.factor)
+    style = SeriesStyle(BLUE, "none", marker="x" if dots.count <= _MAX_LARGE_MARKS else ".")
+    panel.dots("value", dots.format_label("one recorded value"), dots.series, style)
 
 
 # Distributions

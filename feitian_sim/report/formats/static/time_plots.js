@@ -337,7 +337,7 @@ function paintSpans(chart, figure) {
   ctx.restore();
 }
 
-/** Paint a mark for each event of a line of dots. A value of 0 is on the lower edge, even on a logarithmic axis. */
+/** Paint a mark for each event of a line of dots. On a logarithmic axis, a value of 0 is on the lower edge. */
 function paintDots(chart, line, panel, figure) {
   const { ctx, bbox } = chart;
   const [start, end] = getRange(figure);
@@ -350,7 +350,7 @@ function paintDots(chart, line, panel, figure) {
   ctx.lineWidth = 1.2;
   line.times.forEach((time, index) => {
     const value = line.values[index];
-    const y = value > 0 ? chart.valToPos(placeValue(value, panel), "y", true) : bottom;
+    const y = value > 0 || panel.axis !== "log" ? chart.valToPos(placeValue(value, panel), "y", true) : bottom;
     if (time < start || time > end || y > bottom) return;
     ctx.setTransform(uPlot.pxRatio, 0, 0, uPlot.pxRatio, chart.valToPos(time, "x", true), y);
     if (isPlain) ctx.fill(path);
