@@ -281,6 +281,13 @@ class LeadershipExposed(Fact):
     is_leader: Callable[[], bool]
 
 
+@fact("kuafu.leadership_assigned", canonical=False, detail=True)
+class LeadershipAssigned(Fact):
+    """The user's server at ``address`` has assigned a value to its attribute ``is_leader``."""
+
+    address: str
+
+
 @fact("kuafu.message_sent", canonical=False, detail=True)
 class MessageSent(Fact):
     """A process has sent the call ``number``, or a one-way message if that is 0, from one address to another.

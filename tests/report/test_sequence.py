@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 from collections import Counter
@@ -208,6 +209,74 @@ def test_a_reply_that_dies_with_its_machine_is_lost(scenario: Path):
     results = feitian_sim.run(scenario, overrides={"faults": [fault]}, figures=False)
     text = feitian_sim.export_sequence(results, start="0s", trust=True).text
     assert "p1--xp0" in text
+
+
+_ELECTION = """
+from dataclasses import dataclass
+
+from feitian_sim import Server, handles
+from feitian_sim.operations.controller import Controller
+
+
+@dataclass
+class Claim:
+    candidate: str
+
+
+class Node(Server):
+    def start(self):
+        self.process(self.campaign())
+
+    def campaign(self):
+        yield self.append("synced")
+        yield self.sync()
+        for _ in range(3):
+            yield self.append("unsynced")
+        yield self.timeout(self.wait)
+        yield self.call(self.peer, Claim(self.address))
+        self.is_leader = True
+        first = self.shared.setdefault("leader", self.address)
+        assert first == self.address, f"{first} leads"
+
+    @handles(Claim)
+    def accept(self, claim):
+        return None
+
+
+class Election(Controller):
+    def setup(self, context):
+        first, second, _ = context.datacenter.machines
+        context.start_server(Node, first, "plugin.node", wait="100ms", peer=context.server_address(second, "plugin.node"))
+        context.start_server(Node, second, "plugin.node", wait="800ms", peer=context.server_address(first, "plugin.node"))
+
+    def run(self):
+        yield self.sleep("1s")
+"""
+
+
+def _draw_election(scenario: Path, *faults: dict[str, object]) -> str:
+    Path("election.py").write_text(_ELECTION)
+    overrides = {"load": [{"kind": "election.py:Election"}], "faults": list(faults)}
+    settings = [word for key, value in overrides.items() for word in ("--set", f"{key}={json.dumps(value)}")]
+    assert invoke(["run", str(scenario), *settings, "--no-figures", "-o", "out"]) == ExitCode.FAILED
+    return feitian_sim.export_sequence("out", start="0s", trust=True).text
+
+
+def test_each_new_leader_has_a_note_even_if_no_message_follows(scenario: Path):
+    text = _draw_election(scenario)
+    assert re.findall(r"Note over (p\d): \+(\d)\d\d\.\d ms: .*the leader", text) == [("p0", "1"), ("p1", "8")]
+    assert "Claim(candidate='r1/m0')" in text
+    assert "r0/m0" in text.splitlines()[-1]
+    assert "tcp" not in text
+
+
+@pytest.mark.parametrize(
+    ("fault", "lost"),
+    [({"kind": "machine-crash", "duration": "50ms"}, ["3"]), ({"kind": "process-kill", "restart_after": "50ms"}, [])],
+)
+def test_a_restart_notes_the_unsynced_records_that_were_lost(scenario: Path, fault: dict[str, object], lost: list[str]):
+    text = _draw_election(scenario, {**fault, "at": "50ms", "target": {"role": "plugin.node", "machine": "r0/m0"}})
+    assert re.findall(r"Note over p0: .*restarts<br/>(\d+) unsynced", text) == lost
 
 
 def test_only_plain_and_short_values_are_shown():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.call import CallError, Request
 from feitian_sim.kuafu.facts import (
+    LeadershipAssigned,
     LeadershipExposed,
     MessageArrived,
     MessageSent,
@@ -25,6 +27,7 @@ from feitian_sim.kuafu.facts import (
 MAX_MESSAGES = 200
 #: The role of every process that is no server, such as the client of a load.
 CLIENT_ROLE = "client"
+_ADDRESS = re.compile(r"tcp://[^\s:]+:\d+")
 
 
 class Process(NamedTuple):
@@ -110,7 +113,7 @@ class MessageRecording:
         facts.subscribe(PortOpened, self._add_process)
         facts.subscribe(ProcessChanged, self._add_change)
         facts.subscribe(LeadershipExposed, self._add_leadership_query)
-        for kind in (MessageSent, MessageArrived, ResultSent, ResultArrived):
+        for kind in (LeadershipAssigned, MessageSent, MessageArrived, ResultSent, ResultArrived):
             facts.subscribe(kind, self._poll_leaders)
         facts.subscribe(MessageSent, self._add_message)
         facts.subscribe(MessageArrived, self._add_arrival)
@@ -120,6 +123,18 @@ class MessageRecording:
     def get_process(self, address: str) -> Process:
         """Return the process at an address, or a placeholder if no process has ever listened there."""
         return self.processes.get(address) or Process("unknown", TcpAddress.parse(address).machine, address)
+
+    def replace_addresses(self, text: str) -> str:
+        """Replace each address of a known process by its machine, with its role if the machine has other processes."""
+
+        def name_process(match: re.Match[str]) -> str:
+            process = self.processes.get(match[0])
+            if process is None:
+                return match[0]
+            is_alone = all(other == process for other in self.processes.values() if other.machine == process.machine)
+            return process.machine if is_alone else f"{process.role} on {process.machine}"
+
+        return _ADDRESS.sub(name_process, text)
 
     def covers(self, time_ns: int) -> bool:
         """Return whether a time lies in the window."""
@@ -152,7 +167,7 @@ class MessageRecording:
         self._was_leader[fact.address] = False
 
     def _poll_leaders(self, time_ns: int, _: object) -> None:
-        """Note a user's server that has become a leader since the last message. It emits no fact when it does."""
+        """Note a user's server that has become a leader. If ``is_leader`` is computed, only a message reveals that."""
         for address, query in self._leadership_queries.items() if time_ns <= self.to_ns else ():
             is_leader = query()
             if is_leader and not self._was_leader[address]:

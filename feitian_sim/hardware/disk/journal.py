@@ -29,6 +29,7 @@ class Journal:
 
     __slots__ = (
         "_disk",
+        "_dropped_count",
         "_outcomes",
         "_records",
         "_spoiled",
@@ -46,6 +47,7 @@ class Journal:
         # By sequence number, including records that were cut; of damaged records only.
         self._outcomes: dict[int, Outcome] = {}
         self._spoiled = False
+        self._dropped_count = 0
         #: Records that survive a crash of the machine. Invariant: 0 <= durable_count <= count.
         self.durable_count = 0
         #: Records cut from the head so far.
@@ -142,6 +144,12 @@ class Journal:
             self._keep(self._readable_count)
             self.durable_count = min(self.durable_count, len(self._records))
 
+    def take_dropped_count(self) -> int:
+        """Return how many unsynced records crashes and :meth:`truncate` have removed since the last call."""
+        count = self._dropped_count
+        self._dropped_count = 0
+        return count
+
     def restart(self) -> None:
         """Replace a damaged journal by an empty one; it counts as damaged until a new record is durable."""
         self.wipe()
@@ -224,6 +232,7 @@ class Journal:
 
     def _keep(self, count: int) -> None:
         if count < len(self._records):
+            self._dropped_count += len(self._records) - max(count, self.durable_count)
             del self._records[count:]
             self.generation += 1
         if self._outcomes:

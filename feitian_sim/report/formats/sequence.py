@@ -265,12 +265,13 @@ def _format_steps(
         texts = []
         for step in group:
             if isinstance(step, _Note):
-                texts.append(step.text)
+                texts.append(recording.replace_addresses(step.text))
                 continue
             sender = numbers[recording.get_process(step.sender)]
             receiver = numbers[recording.get_process(step.receiver)]
             arrow = _LOST_ARROWS[step.kind] if step.is_lost else _ARROWS[step.kind]
-            yield f"p{sender}{arrow}p{receiver}: {_escape(_format_label(step, recording.from_ns))}"
+            label = recording.replace_addresses(_format_label(step, recording.from_ns))
+            yield f"p{sender}{arrow}p{receiver}: {_escape(label)}"
         if box is not None:
             time_ns, processes = box
             covered = sorted(numbers[process] for process in processes or participants)

@@ -10,8 +10,10 @@ from simpy import Event
 from feitian_sim.hardware import Disk
 from feitian_sim.hardware.disk.disk import DiskRejected
 from feitian_sim.kernel.errors import PluginError
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.plugin_errors import require_yield
 from feitian_sim.kuafu import Endpoint
+from feitian_sim.kuafu.facts import LeadershipAssigned, ProcessChanged
 from feitian_sim.kuafu.messages import wire_bytes
 from feitian_sim.workloads.servers.client import Client
 from feitian_sim.workloads.servers.events import LocalOperation, read_duration_ns
@@ -40,12 +42,17 @@ class Server(Client):
         self.__log_name = name
         self.__disk = disk
         if disk is not None:
-            disk.journal(name).truncate()
+            journal = disk.journal(name)
+            journal.truncate()
+            if lost_count := journal.take_dropped_count():
+                self.__sim.trace(ProcessChanged, self.address, f"{counted(lost_count, 'unsynced record')} lost")
 
     def __setattr__(self, name: str, value: object) -> None:
         if name in RESERVED_NAMES:
             raise PluginError(f"self.{name} clashes with a member of Server: choose another name")
         super().__setattr__(name, value)
+        if name == "is_leader":
+            self.__sim.trace(LeadershipAssigned, self.address)
 
     def start(self) -> Any:
         """Create the state, recover from the log, and start background processes. It is called at each start.
