@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 from textwrap import dedent, indent
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -11,6 +12,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
+from feitian_sim.hardware.disk.journal import Journal
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
 from tests.support.paths import REPOSITORY
@@ -160,6 +162,51 @@ LOGGING = """
 def test_a_crash_loses_the_object_and_that_of_a_machine_the_unsynced_records(tmp_path, fault, records):
     notes = _run(tmp_path, LOGGING, f"{{{fault}, at: 100ms, {FIRST}}}")
     assert [value for _, value in notes] == [([], False), (records, False)]
+
+
+def test_the_log_ends_before_a_torn_record_and_can_be_continued(tmp_path, monkeypatch):
+    # The disk reorders its writes, and of the three unsynced records it tears only the second.
+    draws = iter([0, 1, 0])
+    tear = SimpleNamespace(uniform=lambda: 0.9, integer=lambda _: next(draws))
+    tear_tail = Journal._tear
+    monkeypatch.setattr(Journal, "_tear", lambda journal, _: tear_tail(journal, tear))
+    server = """
+        def run(self):
+            records = yield self.read_log()
+            self.note(records)
+            yield self.append("after" if records else "synced")
+            yield self.sync()
+            for record in [] if records else ["intact", "torn", "behind"]:
+                yield self.append(record)
+            self.note((yield self.read_log()))
+    """
+    torn = "{kind: disk-torn, at: 50ms, target: {disk: r0/m0/d0}}"
+    notes = _run(tmp_path, server, torn, "{kind: rack-power-loss, at: 100ms, duration: 100ms, target: {rack: r0}}")
+    assert [records for _, records in notes[2:]] == [["synced", "intact"], ["synced", "intact", "after"]]
+
+
+@pytest.mark.parametrize(
+    ("fault", "calls", "notifications"),
+    [("kind: network-duplicate, share: 100%", 1, 2), ("kind: network-delay, delay: 150ms", 2, 1)],
+)
+def test_the_network_duplicates_one_way_messages_and_only_a_retry_a_call(tmp_path, fault, calls, notifications):
+    server = """
+        def ping(self, ping):
+            self.note(ping.value)
+
+        def run(self):
+            yield self.call(self.successor, Ping("connect"))
+            yield self.timeout("100ms")
+            self.notify(self.successor, Ping("one-way"))
+            for _ in range(2):
+                try:
+                    return (yield self.call(self.successor, Ping("call"), timeout="200ms"))
+                except CallFailed:
+                    yield self.timeout("50ms")
+    """
+    handled = [value for _, value in _run(tmp_path, server, f"{{{fault}, at: 50ms, target: {{machine: r1/m0}}}}")]
+    assert handled.count("call") == calls
+    assert handled.count("one-way") == notifications
 
 
 def test_a_rejected_write_restarts_the_server(tmp_path):

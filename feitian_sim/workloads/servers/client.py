@@ -74,7 +74,7 @@ class Client:
         return ended
 
     def notify(self, address: str, message: object) -> Event:
-        """Send a one-way message, which arrives once or never. The event is triggered at once, and needs no yield."""
+        """Send a one-way message, which may be lost or duplicated. The event is triggered at once; it needs no yield."""
         self.__endpoint.notify(address, self.__prepare(address, message))
         return self.__sim.timeout(0)
 
