@@ -7,7 +7,7 @@ from itertools import groupby
 from pathlib import Path
 
 from feitian_sim.cli.init import _command
-from feitian_sim.experiments.shipped_scenarios import VALIDATION, ShippedScenario, shipped_scenarios
+from feitian_sim.experiments.shipped_scenarios import VALIDATION, ShippedScenario, list_shipped_scenarios
 
 from .markup import escaped, joined
 
@@ -22,7 +22,7 @@ def page() -> str:
         "Some take minutes; `feitian estimate FILE` estimates the time. The figures are from the "
         "[showcase](../../results/reference/README.md). Validation scenarios have [their own page](../validation.md).",
     ]
-    for folder, scenarios in groupby(shipped_scenarios(), lambda scenario: scenario.id.rpartition("/")[0]):
+    for folder, scenarios in groupby(list_shipped_scenarios(), lambda scenario: scenario.id.rpartition("/")[0]):
         if folder != VALIDATION:
             paragraphs.append(f"## `{folder}/`" if folder else "## Start here")
             paragraphs += [paragraph for scenario in scenarios for paragraph in _entry(scenario)]

@@ -43,7 +43,7 @@ from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.experiments.runs.executors import InProcessEngine
-from feitian_sim.experiments.runs.task import isolated
+from feitian_sim.experiments.runs.task import isolate
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.studies.incidents import ALL_LEVELS, parse_incidents
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
@@ -94,7 +94,7 @@ def _study(
         **fields,
     )
     execution = _execution(given)
-    with call.running(1 if isinstance(execution.engine, InProcessEngine) else max(2, execution.engine.jobs)):
+    with call.enter_work(1 if isinstance(execution.engine, InProcessEngine) else max(2, execution.engine.jobs)):
         return _warn(run_study(request, execution), stacklevel=5)
 
 
@@ -423,7 +423,7 @@ def resume(
         return load(_warn(kinds.resume(Path(directory), execution), stacklevel=4).directory)
 
 
-@isolated()
+@isolate()
 def check(
     scenario: ScenarioLike,
     *,
@@ -456,7 +456,7 @@ def check(
     call, count, folder = Call(scenario, overrides), whole(jobs, "jobs", 1), Path(output) if shrink else None
     first, total, repeats = whole(seed, "seed", 0), optional(seeds, "seeds", 1), whole(double, "double", 0)
     events = optional(budget, "budget", 1)
-    with call.running(count):
+    with call.enter_work(count):
         generator = TrialGenerator(scenarios.load(call.origin, call.overrides), profile)
         for warning in generator.loaded.warnings:
             warnings.warn(str(warning), ScenarioWarning, stacklevel=3)
@@ -467,7 +467,7 @@ def check(
         return CheckResults(conclude(generator, found, repeats, folder))
 
 
-@isolated()
+@isolate()
 def why(
     results: Results | ComparisonResults | PathLike,
     *,
@@ -499,11 +499,11 @@ def why(
         raise ScenarioError(f"name exactly one of request, job, chunk and fact; for example: {hint}")
     subject, name = given[0], named[given[0]]
     text = name if isinstance(name, str) else str(whole(name, subject, 0))
-    with _repeating(results, trust=trust):
+    with _allow_repetition(results, trust=trust):
         return WhyResults(tracing.why(directory, subject, text, number), unfolded=unfolded)
 
 
-@isolated()
+@isolate()
 def export_sequence(
     results: Results | ComparisonResults | PathLike,
     *,
@@ -531,7 +531,7 @@ def export_sequence(
         roles=[roles] if isinstance(roles, str) else list(roles),
         machines=[machines] if isinstance(machines, str) else list(machines),
     )
-    with _repeating(results, trust=trust):
+    with _allow_repetition(results, trust=trust):
         try:
             return SequenceDiagram(draw_sequence(_get_directory(results), whole(run, "run", 0), selection))
         except ScenarioError as error:
@@ -556,7 +556,7 @@ def _get_directory(results: Results | ComparisonResults | PathLike) -> Path:
 
 
 @contextmanager
-def _repeating(results: Results | ComparisonResults | PathLike, *, trust: bool) -> Iterator[None]:
+def _allow_repetition(results: Results | ComparisonResults | PathLike, *, trust: bool) -> Iterator[None]:
     """Provide the trust level, and the classes of this session, that repeating a run of ``results`` needs."""
     classes = results.session_classes if isinstance(results, Results | ComparisonResults) else None
     with trusting(Trust.ALL if trust else trust_level()), announcing(), (classes or SessionClasses()).active():

@@ -56,7 +56,7 @@ class Call:
         self.overrides = self._settings(overrides)
 
     @contextmanager
-    def running(self, jobs: int = 1) -> Iterator[None]:
+    def enter_work(self, jobs: int = 1) -> Iterator[None]:
         """Context of the work. Raises ScenarioError if other processes would need a class of this session."""
         if jobs > 1 and self.classes.given:
             name = next(iter(self.classes.given)).removeprefix(PREFIX)

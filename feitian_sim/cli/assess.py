@@ -13,7 +13,7 @@ from feitian_sim.cli.study import start
 
 
 @click.command("assess", short_help="Assess storage designs: survival, capacity, cost, risk and repair.")
-@options.combined(options.file, options.vary)
+@options.combine_options(options.file, options.vary)
 @click.option(
     "--incidents",
     multiple=True,
@@ -27,7 +27,7 @@ from feitian_sim.cli.study import start
 @click.option("--baseline", metavar="VARIANT", help="The variant that is today's design. Default: the first.")
 @click.option("--objective", metavar="METRIC", help="Choose the design that is best in this row.")
 @click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this row. Repeatable.")
-@options.combined(options.runs, options.dry_run, options.study)
+@options.combine_options(options.runs, options.dry_run, options.study)
 def assess_command(
     file: Path,
     incidents: tuple[str, ...],

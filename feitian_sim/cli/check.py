@@ -11,7 +11,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import counted, print_json, print_table
-from feitian_sim.cli.progress import progress_listener, showing_step
+from feitian_sim.cli.progress import progress_listener, show_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -89,20 +89,20 @@ def check_command(
     from feitian_sim.experiments.check.seed_search import search_seeds
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
-    from feitian_sim.experiments.shipped_scenarios import shipped_scenario
+    from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
     from feitian_sim.experiments.studies.axis_checks import warn_of_unused_axes
     from feitian_sim.scenario import load
     from feitian_sim.scenario.lint.batched_limits import choose_jobs
 
     # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
-    files = files or (shipped_scenario(_DEFAULT).path,)
-    with showing_step("loading the scenarios", quiet):
+    files = files or (find_shipped_scenario(_DEFAULT).path,)
+    with show_step("loading the scenarios", quiet):
         generators = [TrialGenerator(load(file, overrides, data=data), profile) for file in _scenarios(files)]
     for generator in generators:
         for warning in (*generator.loaded.warnings, *warn_of_unused_axes(generator.loaded.scenario, "check", {})):
             click.echo(f"warning: {warning}", err=True)
     folder = None if no_shrink else output
-    with interruptible(), showing_step("preparing the check", quiet):
+    with interruptible(), show_step("preparing the check", quiet):
         prepare(generators, folder)
     results: list[Checked] = []
     for generator in generators:
@@ -126,7 +126,7 @@ def check_command(
                     for finding in partial.failed if partial is not None else ():
                         click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
                     raise
-            with showing_step("shrinking failures" if found.failed else "repeating seeds", quiet):
+            with show_step("shrinking failures" if found.failed else "repeating seeds", quiet):
                 results.append(conclude(generator, found, double, folder, lambda text: click.echo(text, err=True)))
         if not as_json:
             _print(results[-1], first, overrides, everything)

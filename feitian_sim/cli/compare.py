@@ -12,7 +12,7 @@ from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_report
 from feitian_sim.cli.study import start
-from feitian_sim.cli.untrusted_input import print_message, reading_results
+from feitian_sim.cli.untrusted_input import print_message, report_damaged_results
 
 
 class _CompareCommand(click.Command):
@@ -36,7 +36,7 @@ class _CompareCommand(click.Command):
 @click.option("--precision", metavar="SHARE", help="Add runs until the interval is this share of the mean: 5%.")
 @click.option("--of", metavar="METRIC", help="Metric for --precision. Default: the first that varies.")
 @click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Max runs with --precision.")
-@options.combined(options.runs, options.dry_run, options.study)
+@options.combine_options(options.runs, options.dry_run, options.study)
 def compare_command(
     paths: tuple[Path, ...],
     baseline: str | None,
@@ -63,7 +63,7 @@ def compare_command(
         options.reject_unused(
             "on results folders", "precision", *given.keys() - {"metrics", "as_json", "quiet", "everything"}
         )
-        with reading_results(paths):
+        with report_damaged_results(paths):
             _compare_folders(paths, baseline, objective, given)
         return ExitCode.DONE
     share = None if precision is None else _share(precision)

@@ -15,7 +15,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_footer, print_json, print_table, quantity
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
 
@@ -73,7 +73,7 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...],
         if warning.key.startswith("dayu"):
             click.echo(f"warning: {warning}", err=True)
     if as_json:
-        rows = [_planned_document(rollout) for rollout in rollouts]
+        rows = [_describe_plan(rollout) for rollout in rollouts]
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, "rollouts": rows})
         return
     for rollout in rollouts:
@@ -115,7 +115,7 @@ def _batches(batches: Sequence[Batch]) -> str:
     return f"{times}{up_to}{maximum} machine{'s' if maximum > 1 else ''}{lasts}"
 
 
-def _planned_document(rollout: PlannedRollout) -> dict[str, Any]:
+def _describe_plan(rollout: PlannedRollout) -> dict[str, Any]:
     return {
         "command": rollout.order,
         "at_s": rollout.at_ns / 1e9,
@@ -157,12 +157,12 @@ def apply_command(
 
     source, render = Source(file, overrides, data, output), None if no_figures else _draw
     given = cast("tuple[Answer, ...]", answers)
-    found = _simulated(quiet, partial(apply, source, given, render, request=step or bool(answers)))
+    found = _simulate_with_progress(quiet, partial(apply, source, given, render, request=step or bool(answers)))
     while found.kept.gate is not None and not as_json and sys.stdin.isatty():
         _print_rollout(found, source)
         answer = click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go")
-        found = _simulated(quiet, partial(apply, source, (cast("Answer", answer),), render, request=True))
-    return _answered(found, source, as_json)
+        found = _simulate_with_progress(quiet, partial(apply, source, (cast("Answer", answer),), render, request=True))
+    return _print_answer(found, source, as_json)
 
 
 @dayu_command.command("status", cls=ResultsCommand, short_help="Show the status of a rollout, without simulating.")
@@ -202,8 +202,8 @@ def rollback_command(
     from feitian_sim.experiments.rollouts.rollout import Source, roll_back
 
     source = Source(file, overrides, data, output)
-    found = _simulated(quiet, partial(roll_back, source, None if no_figures else _draw))
-    return _answered(found, source, as_json)
+    found = _simulate_with_progress(quiet, partial(roll_back, source, None if no_figures else _draw))
+    return _print_answer(found, source, as_json)
 
 
 @dayu_command.command("serve", short_help="Steer a rollout step by step on a page in the browser.")
@@ -230,7 +230,7 @@ def serve_command(
     source, render, token = Source(file, overrides, data, output), None if no_figures else _draw, server.new_token()
     # The port first: the run to the first gate may take long.
     with server.listening(port) as opened:
-        found = _simulated(quiet, partial(resume_or_start, source, render))
+        found = _simulate_with_progress(quiet, partial(resume_or_start, source, render))
         running = server.server_on(opened, server.application(source, render, token))
         address = f"http://{server.HOST}:{running.port}/"
         if as_json:
@@ -244,14 +244,14 @@ def serve_command(
             running.serve_forever()
 
 
-def _simulated(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResult:
+def _simulate_with_progress(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResult:
     from feitian_sim.experiments.results.signals import interruptible
 
-    with interruptible(), shown_progress(quiet) as listener:
+    with interruptible(), show_progress(quiet) as listener:
         return work(listener)
 
 
-def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
+def _print_answer(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
     """Print a rollout; if no approval gate is pending, also report the run's summary and expectations."""
     done = found.experiment if found.kept.gate is None else None
     for warning in done.warnings if done is not None and as_json else ():

@@ -10,7 +10,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ def diff_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> E
     """
     pairs = _pairs(directories)
     one_for_json(pairs, as_json)
-    return max(_reported(first, second, as_json, quiet) for first, second in pairs)
+    return max(_print_difference(first, second, as_json, quiet) for first, second in pairs)
 
 
 def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
@@ -47,11 +47,11 @@ def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
     return pairs
 
 
-def _reported(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
+def _print_difference(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
     from feitian_sim.experiments.replay.diff import diff
     from feitian_sim.experiments.results.signals import interruptible
 
-    with interruptible(), shown_progress(quiet) as listener:
+    with interruptible(), show_progress(quiet) as listener:
         found = diff(first, second, listener)
     if as_json:
         print_json(found.document())

@@ -13,13 +13,13 @@ from feitian_sim.cli.study import start
 
 
 @click.command("durability", short_help="Compare policies and codes by durability and repair traffic.")
-@options.combined(options.file, options.vary)
+@options.combine_options(options.file, options.vary)
 @click.option("--target", type=click.FloatRange(0, 100, min_open=True), metavar="NINES",
               help="Say which variants reach so many nines, the cheapest first.")  # fmt: skip
 @click.option("--horizon", metavar="TIME", help="Time that is followed: 10year. Default: the duration, a year at least.")
 @click.option("--method", type=click.Choice(["auto", "plain", "counting", "biasing"]),
               help="Method of the answer. Default: the best one that is not rejected.")  # fmt: skip
-@options.combined(options.runs, options.study)
+@options.combine_options(options.runs, options.study)
 def durability_command(
     file: Path, target: float | None, horizon: str | None, method: str | None, **given: Any
 ) -> ExitCode:

@@ -16,7 +16,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.untrusted_input import PrintableStream, discard_output, print_message
 
 
-def guarded(work: Callable[[], object], *, debug: bool) -> ExitCode:
+def run_and_report_errors(work: Callable[[], object], *, debug: bool) -> ExitCode:
     """Run ``work`` and report errors. ``work`` may return an ExitCode; any other value counts as success."""
     # On a terminal the status line moves the cursor; messages there use print_message.
     stderr = sys.stderr if sys.stderr.isatty() else cast("TextIO", PrintableStream(sys.stderr))
@@ -34,7 +34,7 @@ def _report_errors(work: Callable[[], object], debug: bool) -> ExitCode:
     except click.Abort as error:
         # Click raises this from the KeyboardInterrupt that it caught.
         cause = error.__cause__
-        return _interrupted(cause if isinstance(cause, KeyboardInterrupt) else KeyboardInterrupt())
+        return _report_interruption(cause if isinstance(cause, KeyboardInterrupt) else KeyboardInterrupt())
     except click.ClickException as error:
         error.show()
         return ExitCode.REJECTED
@@ -46,14 +46,14 @@ def _report_errors(work: Callable[[], object], debug: bool) -> ExitCode:
             return _pipe_closed()
         raise
     except KeyboardInterrupt as error:
-        return _interrupted(error)
+        return _report_interruption(error)
     except Exception as error:
         if debug:
             traceback.print_exc()
-        return explained(error)
+        return explain_error(error)
 
 
-def explained(error: Exception) -> ExitCode:
+def explain_error(error: Exception) -> ExitCode:
     """Explain an error on stderr: errors of this package by their message, all others as a bug report."""
     from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError
 
@@ -103,7 +103,7 @@ def _report_bug(error: Exception) -> None:
     )
 
 
-def _interrupted(error: KeyboardInterrupt) -> ExitCode:
+def _report_interruption(error: KeyboardInterrupt) -> ExitCode:
     terminated = type(error).__name__ == "Terminated"
     notes = [str(note) for note in getattr(error, "__notes__", ())]
     print_stderr("; ".join(["stopped by SIGTERM" if terminated else "interrupted", *notes]))

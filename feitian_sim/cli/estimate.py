@@ -9,7 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.output import counted, print_json, print_table, quantity
-from feitian_sim.cli.progress import showing_step
+from feitian_sim.cli.progress import show_step
 
 
 @click.command("estimate", short_help="Estimate run time and memory roughly.")
@@ -31,7 +31,7 @@ def estimate_command(
     from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
-    with showing_step("simulating a pilot run"):
+    with show_step("simulating a pilot run"):
         loaded = load(file, overrides, runs=runs, data=data)
         found = estimate(loaded)
     if as_json:

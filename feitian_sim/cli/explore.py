@@ -63,13 +63,13 @@ def explore_command(directory: Path, run: int, from_s: float, to_s: float, outpu
     Disk use over time, CPU use and degraded chunks of single machines are recorded by feitian run FILE --set
     'cluster.sample_machines=["*"]', which leaves the digest as it is.
     """
-    from feitian_sim.cli.output import shown_path
+    from feitian_sim.cli.output import shorten_path
     from feitian_sim.report.console.page import write_page
     from feitian_sim.report.data.stored_run import StoredRun
 
     written = write_page(StoredRun(directory, run), output, from_s, to_s)
     for notice in written.notices:
         click.echo(f"note: {notice}", err=True)
-    click.echo(shown_path(written.path))
+    click.echo(shorten_path(written.path))
     if not no_open:
         open_in_browser(written.path.absolute().as_uri())

@@ -29,14 +29,14 @@ def export_command() -> None:
 )
 def wfformat_command(directory: Path, job: str | None, output: Path | None) -> None:
     """Write a job from the results folder DIR as a WfFormat document."""
-    from feitian_sim.cli.output import shown_path
-    from feitian_sim.experiments.results.store import locate, wrapping_os_errors
+    from feitian_sim.cli.output import shorten_path
+    from feitian_sim.experiments.results.store import locate, wrap_os_errors
     from feitian_sim.report.formats.wfformat import write_job
 
     folder = locate(directory)
-    with wrapping_os_errors(folder):
+    with wrap_os_errors(folder):
         path = write_job(folder, job, output)
-    click.echo(shown_path(path))
+    click.echo(shorten_path(path))
 
 
 @export_command.command("sequence", cls=ResultsCommand, short_help="Print messages as a Mermaid sequence diagram.")
@@ -86,12 +86,12 @@ def sequence_command(
     The diagram has all calls, replies and one-way messages between the chosen processes, up to 200. A cross marks a
     message that never arrived. Notes show faults and new leaders. Results store no messages, so the run is repeated.
     """
-    from feitian_sim.cli.progress import shown_progress
+    from feitian_sim.cli.progress import show_progress
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.formats.sequence import Selection, draw_sequence
 
     selection = Selection(from_s=from_s, to_s=to_s, roles=roles, machines=machines)
-    with interruptible(), shown_progress(quiet) as listener:
+    with interruptible(), show_progress(quiet) as listener:
         diagram = draw_sequence(directory, run, selection, listener)
     click.echo(diagram.text)
     for omission in diagram.omissions:
@@ -115,8 +115,8 @@ def perfetto_command(
     Machines and their processes are tracks, RPCs are flows from caller to server, and the plots are counters. Faults,
     requests and facts are included. Results store no RPCs, so the run is repeated, which is a little slower than before.
     """
-    from feitian_sim.cli.output import print_json, shown_path
-    from feitian_sim.cli.progress import showing_step, shown_progress
+    from feitian_sim.cli.output import print_json, shorten_path
+    from feitian_sim.cli.progress import show_progress, show_step
     from feitian_sim.experiments.replay.call_recording import CallRecording
     from feitian_sim.experiments.replay.repetition import repeat_run
     from feitian_sim.experiments.results.signals import interruptible
@@ -128,9 +128,9 @@ def perfetto_command(
     stored.check_span(from_s, to_s)
     with interruptible():
         if maximum:
-            with shown_progress(quiet) as listener:
+            with show_progress(quiet) as listener:
                 repeat_run(stored.results, stored.made, recording.subscribe, listener)
-        with showing_step("writing the trace", quiet):
+        with show_step("writing the trace", quiet):
             done = write_trace(stored, recording, output, from_s, to_s)
     if recording.left_out:
         click.echo(
@@ -147,4 +147,4 @@ def perfetto_command(
         f"counters; slices: {slices}",
         err=True,
     )
-    click.echo(shown_path(done.path))
+    click.echo(shorten_path(done.path))

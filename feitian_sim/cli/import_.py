@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from feitian_sim.cli.progress import progress_listener, showing_step
+from feitian_sim.cli.progress import progress_listener, show_step
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.importers.imported import Imported
@@ -98,7 +98,7 @@ def ceph_command(
         raise click.BadParameter(str(error), param_hint="--data") from None
     if data_bytes == 0:
         raise click.BadParameter("expected a size above 0, such as 100TB", param_hint="--data")
-    with showing_step("reading the dump"):
+    with show_step("reading the dump"):
         imported = import_ceph(
             files, pool, device_class, data_bytes, redundancy=redundancy, failure_domain=failure_domain
         )
@@ -129,7 +129,7 @@ def hdfs_command(
     """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
     from feitian_sim.experiments.importers.hdfs import import_hdfs
 
-    with showing_step("reading the dump"):
+    with show_step("reading the dump"):
         imported = import_hdfs(files, disks, redundancy=redundancy, failure_domain=failure_domain)
     _write(imported, output, force, "assess", _WHAT_IF)
 
@@ -142,7 +142,7 @@ def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, f
     """Import `kubectl get nodes -o json`: zones, cores, memory and GPUs."""
     from feitian_sim.experiments.importers.kubernetes import import_kubernetes
 
-    with showing_step("reading the dump"):
+    with show_step("reading the dump"):
         imported = import_kubernetes(files, all_nodes=all_nodes)
     _write(imported, output, force, "run")
 
@@ -195,7 +195,7 @@ def fio_command(files: tuple[Path, ...], preset: str | None, output: Path, force
     """
     from feitian_sim.experiments.importers.fio import import_fio
 
-    with showing_step("fitting the disk model"):
+    with show_step("fitting the disk model"):
         fitted = import_fio(files, preset)
     click.echo("\n".join(fitted.comparison))
     for warning in fitted.warnings:

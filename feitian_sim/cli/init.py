@@ -47,11 +47,11 @@ _EXAMPLES = {
 _FOLDER = Path(__file__).parent / "templates"
 
 
-def _described() -> str:
+def _describe_templates() -> str:
     return "\b\nTemplates:\n" + "\n".join(f"  {name:<14} {what}" for name, what in TEMPLATES.items())
 
 
-@click.command("init", short_help="Write an example scenario to start from.", epilog=_described())
+@click.command("init", short_help="Write an example scenario to start from.", epilog=_describe_templates())
 @click.argument("place", type=click.Path(path_type=Path), default=".", metavar="[DIR|FILE.yaml]")
 @click.option(
     "-t", "--template", type=click.Choice(list(TEMPLATES)), metavar="NAME", help="A template; default: quickstart."
@@ -66,15 +66,15 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
     if template is not None and example is not None:
         raise click.UsageError("give --template or --example, not both")
     from feitian_sim.experiments.results.confinement import make_folder, write_file
-    from feitian_sim.experiments.results.store import wrapping_os_errors
-    from feitian_sim.experiments.shipped_scenarios import SCHEMA, folder, shipped_scenario
+    from feitian_sim.experiments.results.store import wrap_os_errors
+    from feitian_sim.experiments.shipped_scenarios import SCHEMA, find_shipped_scenario, folder
     from feitian_sim.kernel.settings.datasets import where_to_get
 
     template = template or "quickstart"
-    source = _template(template) if example is None else shipped_scenario(example)
+    source = _template(template) if example is None else find_shipped_scenario(example)
     target = _target(place, f"{template}.yaml" if example is None else source.path.name)
-    files = source.copied_as(target.name)
-    with wrapping_os_errors(target.parent):
+    files = source.list_copies(target.name)
+    with wrap_os_errors(target.parent):
         new = {name: content for name, content in files.items() if _is_new(target.with_name(name), content, target)}
         if not _exists(target.with_name(SCHEMA)):
             new[SCHEMA] = (folder() / SCHEMA).read_bytes()
@@ -92,9 +92,11 @@ def init_command(place: Path, template: str | None, example: str | None) -> None
 
 
 def _template(name: str) -> ShippedScenario:
-    from feitian_sim.experiments.shipped_scenarios import ShippedScenario, shipped_scenario
+    from feitian_sim.experiments.shipped_scenarios import ShippedScenario, find_shipped_scenario
 
-    return shipped_scenario(_EXAMPLES[name]) if name in _EXAMPLES else ShippedScenario(name, _FOLDER / f"{name}.yaml")
+    return (
+        find_shipped_scenario(_EXAMPLES[name]) if name in _EXAMPLES else ShippedScenario(name, _FOLDER / f"{name}.yaml")
+    )
 
 
 def _target(place: Path, default_name: str) -> Path:

@@ -20,7 +20,7 @@ _TRUST_HELP = "Execute the Python code that the scenario names, to check its cla
 
 @click.command("lint", short_help="Check scenario files without running them.")
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
-@options.combined(options.overrides, options.data, options.as_json)
+@options.combine_options(options.overrides, options.data, options.as_json)
 @options.trust(_TRUST_HELP)
 def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: tuple[Path, ...], as_json: bool) -> ExitCode:
     """Show every mistake in each FILE, as file:line:column: message.

@@ -11,7 +11,7 @@ from typing import NoReturn
 
 import click
 
-from feitian_sim.cli.error_handler import guarded
+from feitian_sim.cli.error_handler import run_and_report_errors
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.trust import Trust, announcing, trusting
 
@@ -165,4 +165,4 @@ def invoke(arguments: list[str]) -> ExitCode:
     # --debug is accepted anywhere, because it concerns the command as a whole.
     debug = "--debug" in arguments
     rest = [argument for argument in arguments if argument != "--debug"]
-    return guarded(lambda: feitian.main(rest, prog_name="feitian", standalone_mode=False), debug=debug)
+    return run_and_report_errors(lambda: feitian.main(rest, prog_name="feitian", standalone_mode=False), debug=debug)

@@ -16,7 +16,7 @@ Decorator = Callable[[Command], Command]
 _REPLAY_HELP = "Allow the scenario in the results folder to execute its code and to read files outside the folder."
 
 
-def combined(*options: Decorator) -> Decorator:
+def combine_options(*options: Decorator) -> Decorator:
     """Return one decorator that adds the options in this order."""
 
     def decorate(command: Command) -> Command:
@@ -91,7 +91,7 @@ jobs = click.option(
     "-j", "--jobs", type=click.IntRange(1, 1024), help="Number of processes. Default: all cores, as far as memory allows."
 )
 #: How a study is executed and printed.
-execution = combined(
+execution = combine_options(
     jobs,
     click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
                  help="What runs the simulations."),
@@ -101,4 +101,4 @@ execution = combined(
     no_figures, as_json, quiet,
 )  # fmt: skip
 #: What every command that starts a study takes.
-study = combined(overrides, seed, output(), data, execution)
+study = combine_options(overrides, seed, output(), data, execution)

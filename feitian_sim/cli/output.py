@@ -49,13 +49,13 @@ def print_footer(report: Report, directory: Path) -> None:
     from feitian_sim.report.formats.terminal import format_footer
 
     def show_if_present(name: str) -> str | None:
-        return shown_path(directory / name) if (directory / name).is_file() else None
+        return shorten_path(directory / name) if (directory / name).is_file() else None
 
     page = show_if_present("report.html")
-    click.echo(format_footer(report, shown_path(directory), page, console=show_if_present(CONSOLE_FILE)))
+    click.echo(format_footer(report, shorten_path(directory), page, console=show_if_present(CONSOLE_FILE)))
 
 
-def shown_path(path: Path) -> str:
+def shorten_path(path: Path) -> str:
     """A path relative to the current directory, if it is below it."""
     try:
         return str(path.resolve().relative_to(Path.cwd().resolve()))

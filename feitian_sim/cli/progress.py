@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 import click
 
-from feitian_sim.cli.status_line import has_terminal, showing_status
+from feitian_sim.cli.status_line import has_terminal, show_status
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ _P = TypeVar("_P")
 
 
 @contextmanager
-def showing_step(step: str, quiet: bool = False) -> Iterator[None]:
+def show_step(step: str, quiet: bool = False) -> Iterator[None]:
     """On a terminal, show a spinner, the elapsed time and ``step``, until the block reports another step or ends.
 
     Also say once that loops are being compiled. With ``quiet``, show nothing. Blocks must not be nested.
@@ -55,7 +55,7 @@ def showing_step(step: str, quiet: bool = False) -> Iterator[None]:
     ACTIVITY.step = step
     set_compilation_listener(note_compilation)
     try:
-        with showing_status(describe, _get_start_s()) if has_terminal() else nullcontext():
+        with show_status(describe, _get_start_s()) if has_terminal() else nullcontext():
             yield
     finally:
         set_compilation_listener(None)
@@ -92,11 +92,11 @@ def progress_listener(
             share, label = describe(progress)
             click.echo(f"{share:4.0%}  {label}" if every_s else label, err=True)
 
-    with showing_step(first_step, quiet):
+    with show_step(first_step, quiet):
         yield None if quiet else show
 
 
-def shown_progress(
+def show_progress(
     quiet: bool, every_s: float | None = None, first_step: str = "loading the scenario"
 ) -> AbstractContextManager[Listener | None]:
     """Show the simulated time of a run, or the finished runs of a study."""

@@ -61,9 +61,9 @@ def _columns(kind: str) -> tuple[str, ...]:
 
 def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "scenarios":
-        from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
+        from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
 
-        return [(found.id, _summary(found)) for found in shipped_scenarios()]
+        return [(found.id, _summary(found)) for found in list_shipped_scenarios()]
     if kind == "presets":
         from feitian_sim.scenario.reference.preset_list import list_presets
 
@@ -150,7 +150,7 @@ def explain_command(key: str, as_json: bool) -> None:
     found = explain_label(key)
     matches: list[Entry] = []
     try:
-        found = (*_found(key), *found)
+        found = (*_find_explanations(key), *found)
     except ScenarioError as error:
         # A dotted path was meant as a key, and an old name has an exact answer.
         is_path = "." in key.rstrip(".*") and " " not in key
@@ -176,10 +176,10 @@ def explain_command(key: str, as_json: bool) -> None:
 
 
 def _search(query: str) -> list[Entry]:
-    from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
+    from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
     from feitian_sim.scenario.reference.search import Entry, entries, search
 
-    examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in shipped_scenarios())
+    examples = (Entry(scenario.id, "scenario", scenario.question) for scenario in list_shipped_scenarios())
     return search(query, [*entries(), *examples])
 
 
@@ -193,8 +193,8 @@ def _print_matches(matches: list[Entry]) -> None:
         click.echo(f"\n{len(matches) - _MATCHES} more: add a word (in quotes), or use --json for all.")
 
 
-def _found(key: str) -> tuple[Explanation, ...]:
-    from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
+def _find_explanations(key: str) -> tuple[Explanation, ...]:
+    from feitian_sim.experiments.shipped_scenarios import list_shipped_scenarios
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario.reference.explain import Explanation
     from feitian_sim.scenario.reference.glossary import meanings
@@ -209,7 +209,7 @@ def _found(key: str) -> tuple[Explanation, ...]:
         # `feitian list policies` shows some policies with their kind: "fairness: drf".
         return meanings(key.rpartition(": ")[2])
     except ScenarioError:
-        for scenario in shipped_scenarios():
+        for scenario in list_shipped_scenarios():
             if key == scenario.id:
                 kind = f"a scenario; to copy it: feitian init --example {key}"
                 return (Explanation(key, kind, "", "", "", _summary(scenario)),)

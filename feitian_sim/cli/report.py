@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from feitian_sim.cli import options
-from feitian_sim.cli.progress import showing_step
+from feitian_sim.cli.progress import show_step
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
 if TYPE_CHECKING:
@@ -94,15 +94,15 @@ def _check_has_time_axes(directory: Path) -> None:
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]], listed_formats: tuple[str, ...]) -> None:
-    from feitian_sim.cli.output import shown_path
-    from feitian_sim.experiments.results.store import locate, wrapping_os_errors
+    from feitian_sim.cli.output import shorten_path
+    from feitian_sim.experiments.results.store import locate, wrap_os_errors
     from feitian_sim.report.figures.study.catalogue import no_figure_reason
 
     folder = locate(directory)
-    with wrapping_os_errors(folder), showing_step(f"drawing the figures of {shown_path(folder)}"):
+    with wrap_os_errors(folder), show_step(f"drawing the figures of {shorten_path(folder)}"):
         paths = draw(folder)
     for path in paths:
         if path.suffix.removeprefix(".") in listed_formats:
-            click.echo(shown_path(path))
+            click.echo(shorten_path(path))
     if reason := no_figure_reason(folder) if paths else "no fact has data for a figure":
-        print_message(f"{shown_path(folder)}: no figures: {reason}")
+        print_message(f"{shorten_path(folder)}: no figures: {reason}")

@@ -16,7 +16,7 @@ from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
 @click.command("resume", cls=ResultsCommand, short_help="Continue a study that was stopped.")
-@options.combined(options.directories, options.execution, options.trust())
+@options.combine_options(options.directories, options.execution, options.trust())
 def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     """Run what is missing, damaged or has failed in DIR; finished runs are kept. Repeating the command does the same.
 
@@ -24,17 +24,17 @@ def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     wrote it, the study starts again, and the earlier results are kept beside it. With several folders, the finished
     ones are skipped.
     """
-    from feitian_sim.cli.output import shown_path
+    from feitian_sim.cli.output import shorten_path
     from feitian_sim.experiments.kinds import kind_of, resume
-    from feitian_sim.experiments.studies.status import locate_study, status_of, stopped_in
+    from feitian_sim.experiments.studies.status import list_stopped_studies, locate_study, status_of
 
     left = [folder for folder in directories if len(directories) == 1 or status_of(folder).state != "finished"]
     one_for_json(left, given["as_json"])
     if not left:
         click.echo(f"all {len(directories)} are finished")
         for root in dict.fromkeys(directory.absolute().parent for directory in directories):
-            for name in stopped_in(root):
-                click.echo(f"another one was stopped: feitian resume {shown_path(root / name)}")
+            for name in list_stopped_studies(root):
+                click.echo(f"another one was stopped: feitian resume {shorten_path(root / name)}")
         return ExitCode.DONE
     return max(execute(kind_of(locate_study(folder)).name, partial(resume, folder), given) for folder in left)
 

@@ -13,7 +13,7 @@ from feitian_sim.cli.study import start
 
 
 @click.command("run", short_help="Run a scenario and write its results.")
-@options.combined(options.file, options.runs, options.study)
+@options.combine_options(options.file, options.runs, options.study)
 @click.option("--events", is_flag=True, help="Also store checkpoints of the events, for feitian diff.")
 @click.option("--event-lines", is_flag=True, help="Also store every event, for feitian diff after a change of code.")
 @click.option("--keep-going", is_flag=True, help="Skip rows of traces that cannot be read, and count them.")
@@ -30,12 +30,12 @@ def run_command(file: Path, events: bool, event_lines: bool, keep_going: bool, b
     """
     from feitian_sim.experiments.studies.run import Run
 
-    dropping = _dropping(file, given["overrides"], given["data"]) if keep_going else ()
+    dropping = _list_keep_going_overrides(file, given["overrides"], given["data"]) if keep_going else ()
     given["overrides"] += (*dropping, *["baseline=true"] * baseline)
     return start(Run(events="lines" if event_lines else "checkpoints" if events else ""), file, given)
 
 
-def _dropping(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...]) -> list[str]:
+def _list_keep_going_overrides(file: Path, overrides: tuple[str, ...], data: tuple[Path, ...]) -> list[str]:
     """Return the overrides for ``--keep-going``, which make job and failure traces skip unparsable rows."""
     from feitian_sim.scenario import load
 

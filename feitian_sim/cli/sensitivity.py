@@ -13,7 +13,7 @@ from feitian_sim.cli.study import start
 
 
 @click.command("sensitivity", short_help="Find the settings and defaults that move a result most.")
-@options.combined(options.file, options.vary)
+@options.combine_options(options.file, options.vary)
 @click.option("--metric", metavar="METRIC", help="The result. Default: from show, expect or the headline metrics.")
 @click.option("--key", "keys", multiple=True, metavar="KEY", help="Try this numeric setting first. Repeatable.")
 @click.option("--max-runs", type=click.IntRange(1), default=40, show_default=True, help="Most runs of each variant.")

@@ -32,7 +32,7 @@ def has_terminal() -> bool:
 
 
 @contextmanager
-def showing_status(describe: Callable[[], str], started_s: float) -> Iterator[None]:
+def show_status(describe: Callable[[], str], started_s: float) -> Iterator[None]:
     """Show the text that ``describe`` returns on stderr, with the time since ``started_s`` on the monotonic clock.
 
     Whatever the block prints appears above the line. The line is erased when the block ends.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import is_piped, print_footer, print_json, print_report, print_table, quantity
-from feitian_sim.cli.progress import showing_step, shown_progress
+from feitian_sim.cli.progress import show_progress, show_step
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -94,12 +94,12 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
             print_report(replace(report, diagnostics=diagnostics), everything=given["everything"])
         # The reader of a pipe may be writing the report to the same terminal.
         if not given["no_figures"] and (as_json or not is_piped()):
-            progress.enter_context(showing_step("drawing the figures and the page", given["quiet"]))
+            progress.enter_context(show_step("drawing the figures and the page", given["quiet"]))
 
     with interruptible(), progress:
         execution = execution_of(
             given.get("output", Path()), given["jobs"], given["engine"], given["scheduler"], not given["no_figures"],
-            listener=progress.enter_context(shown_progress(given["quiet"], _LINE_EVERY_S.get(kind))),
+            listener=progress.enter_context(show_progress(given["quiet"], _LINE_EVERY_S.get(kind))),
             fail_fast=given.get("fail_fast", False), fresh=given["fresh"], on_start=warn, on_result=show,
         )  # fmt: skip
         result = work(execution)
@@ -121,7 +121,7 @@ def _print_dry_run(params: StudyKind, study: Study, jobs: int | None, as_json: b
     # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.
     if count > _PILOT_POINTS:
         variants = [variants[n * (count - 1) // (_PILOT_POINTS - 1)] for n in range(_PILOT_POINTS)]
-    with showing_step("simulating pilot runs", quiet):
+    with show_step("simulating pilot runs", quiet):
         estimates = [params.estimate_point(variant, PILOT_S / len(variants)) for variant in variants]
     cpu_s = sum(point.cpu_seconds for point in estimates) * count / len(variants) / jobs
     runs, memory_bytes = count * study.run_count, max(point.memory_bytes for point in estimates) * jobs

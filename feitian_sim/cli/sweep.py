@@ -13,7 +13,7 @@ from feitian_sim.cli.study import start
 
 
 @click.command("sweep", short_help="Run a scenario at all combinations of the values on its axes.")
-@options.combined(options.file, options.vary, options.runs, options.dry_run)
+@options.combine_options(options.file, options.vary, options.runs, options.dry_run)
 @click.option(
     "--fail-fast/--keep-going", default=False, help="Whether a failed run stops the sweep. Default: it does not."
 )

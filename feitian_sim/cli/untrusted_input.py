@@ -80,7 +80,7 @@ class PrintableStream(io.TextIOBase):
 
 
 @contextmanager
-def reading_results(folders: Sequence[Path]) -> Iterator[None]:
+def report_damaged_results(folders: Sequence[Path]) -> Iterator[None]:
     """Report an unexpected error in the block as EnvironmentFailure: a file in one of the folders is damaged.
 
     Any value in any file may be missing or of another type, and the hashes in the manifest prove nothing, because
@@ -104,10 +104,10 @@ def reading_results(folders: Sequence[Path]) -> Iterator[None]:
 
 
 class ResultsCommand(click.Command):
-    """A command whose path arguments are results folders; it runs inside :func:`reading_results`."""
+    """A command whose path arguments are results folders; it runs inside :func:`report_damaged_results`."""
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command."""
         given = next(ctx.params[str(param.name)] for param in self.params if isinstance(param, click.Argument))
-        with reading_results(given if isinstance(given, tuple) else [given]):
+        with report_damaged_results(given if isinstance(given, tuple) else [given]):
             return super().invoke(ctx)

@@ -12,7 +12,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
@@ -54,7 +54,7 @@ def validate_command(
     paths = validations(names)
     with (
         interruptible(),
-        shown_progress(quiet, first_step="loading the scenarios") as listener,
+        show_progress(quiet, first_step="loading the scenarios") as listener,
         closing(validate_all(paths, quick=quick, data=data, jobs=jobs, listener=listener)) as results,
     ):
         for path in paths:

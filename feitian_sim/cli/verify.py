@@ -9,7 +9,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
 
 
@@ -27,14 +27,14 @@ def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) ->
     run without --trust.
     """
     one_for_json(directories, as_json)
-    return max(_verified(directory, as_json, quiet) for directory in directories)
+    return max(_verify_and_print(directory, as_json, quiet) for directory in directories)
 
 
-def _verified(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
+def _verify_and_print(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
     from feitian_sim.experiments.replay.verify import verify
     from feitian_sim.experiments.results.signals import interruptible
 
-    with interruptible(), shown_progress(quiet) as listener:
+    with interruptible(), show_progress(quiet) as listener:
         verification = verify(directory, listener)
     if as_json:
         rows = [

@@ -10,7 +10,7 @@ import click
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ def why_command(
         return _print_examples(directory, run, as_json)
     if len(given) > 1:
         raise click.UsageError(f"name one thing, not {' and '.join(f'--{what}' for what, _ in given)}")
-    with interruptible(), shown_progress(quiet) as listener:
+    with interruptible(), show_progress(quiet) as listener:
         found = why(directory, *given[0], run, listener)  # type: ignore[arg-type]
     if as_json:
         print_json(found.document(unfolded=unfolded))

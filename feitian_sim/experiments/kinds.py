@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.results.manifest import PLAN
-from feitian_sim.experiments.runs.task import isolated
-from feitian_sim.experiments.studies.request import StudyKind, StudyRequest, read_plan, stored_request
+from feitian_sim.experiments.runs.task import isolate
+from feitian_sim.experiments.studies.request import StudyKind, StudyRequest, read_plan, restore_request
 from feitian_sim.experiments.studies.result import Execution, StudyResult
 from feitian_sim.experiments.studies.run import Run
 from feitian_sim.experiments.studies.runner import run_study
@@ -47,12 +47,12 @@ def kind_of(folder: Path) -> type[StudyKind]:
 
 
 def read_request(folder: Path, *, use_original: bool) -> StudyRequest:
-    """Return the request of the study in ``folder``; see :func:`.studies.request.stored_request`."""
+    """Return the request of the study in ``folder``; see :func:`.studies.request.restore_request`."""
     plan, kind = read_plan(folder), kind_of(folder)
-    return stored_request(folder, plan, kind.model_validate(plan["params"]), use_original=use_original)
+    return restore_request(folder, plan, kind.model_validate(plan["params"]), use_original=use_original)
 
 
-@isolated()
+@isolate()
 @replaying()
 def resume(directory: str | Path, execution: Execution | None = None) -> StudyResult[Any]:
     """Run the stored request of a results folder again, in that folder, which executes only what is missing.

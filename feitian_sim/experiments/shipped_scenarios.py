@@ -60,7 +60,7 @@ class ShippedScenario:
         )
         return tuple(dict.fromkeys(names))
 
-    def copied_as(self, name: str) -> dict[str, bytes]:
+    def list_copies(self, name: str) -> dict[str, bytes]:
         """Return the content of the scenario and of each shipped file that it needs, by name, for one flat folder.
 
         The scenario comes first, under ``name``. Raises ScenarioError if it needs another file of that name.
@@ -68,8 +68,8 @@ class ShippedScenario:
         _, *needed = self._files()
         if name in (file.name for file in needed):
             raise ScenarioError(f"{self.id} needs another file that is called {name}: choose another name")
-        own = _relocated(self.path).replace(f"scenarios/{self.id}.yaml".encode(), name.encode())
-        return {name: own} | {file.name: _relocated(file) for file in needed}
+        own = _relocate_paths(self.path).replace(f"scenarios/{self.id}.yaml".encode(), name.encode())
+        return {name: own} | {file.name: _relocate_paths(file) for file in needed}
 
     def _files(self) -> list[Path]:
         """The scenario's file, then the shipped files that it names or extends, directly or not."""
@@ -88,7 +88,7 @@ def _without_comments(file: Path) -> str:
     return re.sub(r"(?:^|\s)#.*", "", file.read_text(encoding="utf-8", errors="replace"))
 
 
-def _relocated(file: Path) -> bytes:
+def _relocate_paths(file: Path) -> bytes:
     """The content of a file for a folder that also has its inputs and the schema."""
     if file.suffix != ".yaml":
         return file.read_bytes()
@@ -96,7 +96,7 @@ def _relocated(file: Path) -> bytes:
     return _INPUT.sub(lambda name: Path(name[0]).name if (file.parent / name[0]).is_file() else name[0], text).encode()
 
 
-def shipped_scenarios() -> Iterator[ShippedScenario]:
+def list_shipped_scenarios() -> Iterator[ShippedScenario]:
     """Every shipped scenario: the quickstart, the other examples by path, then checks and validations."""
     root = folder()
     paths = [path.relative_to(root) for path in root.rglob("*.yaml")]
@@ -104,13 +104,13 @@ def shipped_scenarios() -> Iterator[ShippedScenario]:
         yield ShippedScenario(path.with_suffix("").as_posix(), root / path)
 
 
-def shipped_scenario(name: str) -> ShippedScenario:
+def find_shipped_scenario(name: str) -> ShippedScenario:
     """The shipped scenario with this id, or with this last part of an id. Raises ScenarioError with similar ids."""
     ids = names_like(Path(name))
     if len(ids) == 1:
         return ShippedScenario(ids[0], folder() / f"{ids[0]}.yaml")
     if not ids:
-        every = [scenario.id for scenario in shipped_scenarios()]
+        every = [scenario.id for scenario in list_shipped_scenarios()]
         near = get_close_matches(name, {part for id_ in every for part in (id_, id_.rpartition("/")[2])}, cutoff=0.7)
         ids = [id_ for part in near for id_ in every if part in (id_, id_.rpartition("/")[2])]
         ids = list(dict.fromkeys([*ids, *(id_ for id_ in every if name and name in id_)]))
@@ -127,7 +127,7 @@ def validations(names: tuple[str, ...] = ()) -> list[Path]:
     # Imported here: the package takes a second to load, and a listing does not need it.
     from feitian_sim.runtime.lint import suggestion
 
-    def shipped() -> dict[str, Path]:
+    def list_validations() -> dict[str, Path]:
         return {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
 
     def find(name: str) -> Path:
@@ -136,9 +136,9 @@ def validations(names: tuple[str, ...] = ()) -> list[Path]:
             if not path.is_file():
                 raise ScenarioError(f"there is no file {name}: give the path of a scenario or the name of a validation")
             return path
-        found = shipped().get(name.removeprefix(f"{VALIDATION}/"), path)
+        found = list_validations().get(name.removeprefix(f"{VALIDATION}/"), path)
         if not found.is_file():
-            raise ScenarioError(f"there is no validation {name!r}{suggestion(name, shipped())}")
+            raise ScenarioError(f"there is no validation {name!r}{suggestion(name, list_validations())}")
         return found
 
-    return [find(name) for name in names] if names else list(shipped().values())
+    return [find(name) for name in names] if names else list(list_validations().values())

@@ -73,10 +73,10 @@ def check_admission_policy(policy: AdmissionPolicy) -> None:
     Answers have the right types, a selected request exists, the queue is not changed, requests are served again after
     the overload, and the decisions depend only on the input.
     """
-    assert _served(deepcopy(policy)) == _served(deepcopy(policy)), _NOT_DETERMINISTIC
+    assert _list_served_requests(deepcopy(policy)) == _list_served_requests(deepcopy(policy)), _NOT_DETERMINISTIC
 
 
-def _served(policy: AdmissionPolicy) -> list[int]:
+def _list_served_requests(policy: AdmissionPolicy) -> list[int]:
     """Offer three requests for each that can be served, then only one. Return those served, in order."""
     waiting: list[Waiting[Any]] = []
     served: list[int] = []

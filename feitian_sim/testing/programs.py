@@ -52,8 +52,8 @@ def check_task_program(program: TaskProgram) -> None:
         f"{program!r} does not implement compute_ns(instance) or output_bytes(instance)"
     )
     sights = list(_instances())
-    first = [_reported(program, sight) for sight in sights]
-    again = [_reported(program, sight) for sight in reversed(sights)][::-1]
+    first = [_call_all_methods(program, sight) for sight in sights]
+    again = [_call_all_methods(program, sight) for sight in reversed(sights)][::-1]
     for sight, answer, other in zip(sights, first, again, strict=True):
         assert answer == other, (
             f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is called "
@@ -61,7 +61,7 @@ def check_task_program(program: TaskProgram) -> None:
         )
 
 
-def _reported(program: TaskProgram, sight: InstanceView) -> tuple[Any, ...]:
+def _call_all_methods(program: TaskProgram, sight: InstanceView) -> tuple[Any, ...]:
     """Return the validated results of each of the program's methods for one task instance."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
@@ -91,13 +91,13 @@ def _instances() -> Iterator[InstanceView]:
 def check_job_program(program: JobProgram) -> None:
     """Raises AssertionError when ``program`` breaks the contract of :class:`JobProgram`."""
     assert isinstance(program, JobProgram), f"{program!r} does not implement describe(job)"
-    first = [_described(program, number) for number in range(_JOBS)]
-    again = [_described(program, number) for number in reversed(range(_JOBS))][::-1]
+    first = [_describe_job(program, number) for number in range(_JOBS)]
+    again = [_describe_job(program, number) for number in reversed(range(_JOBS))][::-1]
     for number, (description, other) in enumerate(zip(first, again, strict=True)):
         assert description == other, f"{program!r} describes job {number} in two ways with the same draws"
 
 
-def _described(program: JobProgram, number: int) -> JobDescription:
+def _describe_job(program: JobProgram, number: int) -> JobDescription:
     draws = Simulation(seed=1).stream("testing.programs", f"job-{number}")
     reported = program.describe(JobView(number, draws))
     if isinstance(reported, JobDescription):
@@ -160,7 +160,7 @@ def _check_steps(policy: HotspotPolicy, partitions: list[PartitionView], limits:
     where = f"{policy!r} for {[partition.per_s for partition in partitions]} requests/s"
     assert steps == again, f"{where}: {steps}, then {again}"
     known = {partition.number: partition for partition in partitions}
-    touched = [number for step in steps for number in _touched(step)]
+    touched = [number for step in steps for number in _list_touched_partitions(step)]
     assert len(set(touched)) == len(touched), f"{where}: a partition is touched twice: {steps}"
     for number in touched:
         assert number in known, f"{where}: there is no partition {number}"
@@ -182,5 +182,5 @@ def _check_steps(policy: HotspotPolicy, partitions: list[PartitionView], limits:
     )
 
 
-def _touched(step: Step) -> tuple[int, ...]:
+def _list_touched_partitions(step: Step) -> tuple[int, ...]:
     return (step.first, step.second) if isinstance(step, Merge) else (step.partition,)

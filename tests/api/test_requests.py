@@ -15,7 +15,7 @@ import feitian_sim
 from feitian_sim.experiments.answer.answer import read_answer
 from feitian_sim.experiments.answer.loads import list_table_workloads
 from feitian_sim.experiments.results.manifest import list_reported
-from feitian_sim.experiments.results.summary import evaluated
+from feitian_sim.experiments.results.summary import evaluate_expectations
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.runs.single_run import run_once
@@ -207,7 +207,7 @@ def test_the_metrics_of_a_small_sample_are_withheld(tmp_path: Path):
     record = run_once(loaded, 0, ProgressReporter(None, 1, 240), may_refine=False).record
     assert [reported for reported in record.metrics if "[rare]" in reported] == []
     assert "workloads.failed_count[users]" in list_reported([record])[0]
-    assert "request_budget" in evaluated(loaded.expectations, [record])[0].withheld
+    assert "request_budget" in evaluate_expectations(loaded.expectations, [record])[0].withheld
     assert list_table_workloads(record.metrics, record.shortfalls) == ["users", "rare"]
 
 

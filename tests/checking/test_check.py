@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.run_trial import evaluate_trial
-from feitian_sim.experiments.check.shrink import minimised
+from feitian_sim.experiments.check.shrink import minimise
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load, load_text
@@ -218,7 +218,7 @@ def test_what_is_not_needed_is_left_out(needed: list[int]):
         requested.append(len(items))
         return all(item in items for item in needed)
 
-    assert minimised(list(range(10)), fails) == needed
+    assert minimise(list(range(10)), fails) == needed
     assert max(requested) < 10
 
 

@@ -10,7 +10,7 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.checked import conclude
 from feitian_sim.experiments.check.cost_limits import scenario_limits
-from feitian_sim.experiments.check.repeatability import repeated
+from feitian_sim.experiments.check.repeatability import check_repeatable
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
@@ -147,7 +147,7 @@ def test_a_seed_is_repeated_in_another_process_under_the_same_limits(monkeypatch
     generator.limits = {"events": 100}
     monkeypatch.setattr("feitian_sim.experiments.check.run_trial.measure_limits", lambda *_: {})
     assert evaluate_trial(generator, generator.trial(0)).invariant == "G9"
-    assert repeated(generator, 0) == []
+    assert check_repeatable(generator, 0) == []
 
 
 @pytest.mark.slow

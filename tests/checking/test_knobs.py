@@ -131,7 +131,7 @@ def test_the_checks_draw_every_key_that_a_preset_sets():
 def test_every_placement_policy_is_drawn_unless_the_scenario_chooses_one():
     policies = {str(value): value for key, value in _list_values("chunks") if key == "pangu.placement"}.values()
     assert {policy if isinstance(policy, str) else policy["kind"] for policy in policies} == set(POLICIES)
-    assert all(_generator("chunks").knobs.applied((("pangu.placement", policy),))[0] for policy in policies)
+    assert all(_generator("chunks").knobs.apply_valid((("pangu.placement", policy),))[0] for policy in policies)
     assert "pangu.placement" not in {option.key for option in _generator("chunks", "pangu.placement=hdfs").knobs.options}
 
 
@@ -187,14 +187,14 @@ def test_seeds_change_mostly_the_focus_and_few_clients_give_up():
     keys = [key for settings in drawn for key, _ in settings]
     assert () in drawn
     assert sum(key.startswith("ots.") for key in keys) > 2 * sum(key.startswith("nuwa.") for key in keys) > 0
-    assert 0 < sum(knobs.applied(settings)[1].ots.client.gives_up_early for settings in drawn) <= 20
+    assert 0 < sum(knobs.apply_valid(settings)[1].ots.client.gives_up_early for settings in drawn) <= 20
 
 
 def test_of_two_settings_in_conflict_the_first_stays():
     small, shared, threads = ("oss.small", "200KiB"), ("oss.shared_file", "100KiB"), ("ots.threads", 1)
     knobs = _generator("objects").knobs
-    assert knobs.applied((small, shared, threads))[0] == (small, threads)
-    assert knobs.applied((shared, small))[1].oss.shared_file == 100 * KIB
+    assert knobs.apply_valid((small, shared, threads))[0] == (small, threads)
+    assert knobs.apply_valid((shared, small))[1].oss.shared_file == 100 * KIB
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.check.failure_scenario import replayed
+from feitian_sim.experiments.check.failure_scenario import find_violated_invariant
 from feitian_sim.scenario import load
 from tests.support.paths import TESTS
 
@@ -17,7 +17,7 @@ _FOUND = sorted(_FOLDER.glob("*.yaml"))
 @pytest.mark.slow
 @pytest.mark.parametrize("scenario", _FOUND, ids=lambda path: path.stem)
 def test_what_failed_once_holds(scenario: Path):
-    assert replayed(load(scenario)) == ""
+    assert find_violated_invariant(load(scenario)) == ""
 
 
 def test_there_are_some():

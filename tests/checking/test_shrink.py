@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.experiments.check.run_trial import Finding
-from feitian_sim.experiments.check.shrink import Shrinker, Shrunk, minimised
+from feitian_sim.experiments.check.shrink import Shrinker, Shrunk, minimise
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load
@@ -173,5 +173,5 @@ def test_one_needed_among_many_is_found_in_about_twice_the_logarithm(count):
             requested.append(len(left))
             return needed in left
 
-        assert minimised(list(range(count)), fails) == [needed]
+        assert minimise(list(range(count)), fails) == [needed]
         assert len(evaluated_seeds) <= 4 * count.bit_length()

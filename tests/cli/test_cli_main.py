@@ -10,7 +10,7 @@ from collections.abc import Callable
 import click
 import pytest
 
-from feitian_sim.cli.error_handler import guarded
+from feitian_sim.cli.error_handler import run_and_report_errors
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import COMMANDS, feitian, invoke
 from feitian_sim.experiments.results.signals import Terminated
@@ -77,7 +77,7 @@ def test_every_command_of_the_table_is_there_and_documented() -> None:
 def test_an_error_becomes_words_and_a_code(
     error: BaseException, code: ExitCode, phrase: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert guarded(_raising(error), debug=False) == code
+    assert run_and_report_errors(_raising(error), debug=False) == code
     shown = capsys.readouterr()
     assert phrase in shown.err
     assert "Traceback" not in shown.err
@@ -85,7 +85,7 @@ def test_an_error_becomes_words_and_a_code(
 
 
 def test_debug_shows_the_traceback(capsys: pytest.CaptureFixture[str]) -> None:
-    assert guarded(_raising(ZeroDivisionError("oh")), debug=True) == ExitCode.INTERNAL
+    assert run_and_report_errors(_raising(ZeroDivisionError("oh")), debug=True) == ExitCode.INTERNAL
     assert "Traceback" in capsys.readouterr().err
 
 
@@ -121,7 +121,7 @@ def test_work_continues_after_its_reader_has_left(stream: str, monkeypatch: pyte
     os.close(reading)
     with os.fdopen(writing, "w") as pipe, monkeypatch.context() as patch:
         patch.setattr(sys, stream, pipe)
-        assert guarded(work, debug=False) == ExitCode.FAILED
+        assert run_and_report_errors(work, debug=False) == ExitCode.FAILED
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.progress import show_progress
 from feitian_sim.experiments.runs.executors import one_process, wait_for_any
 from feitian_sim.kernel.jit.compiled import report_compilation
 
@@ -17,7 +17,7 @@ NOTE = "once for this installation"
 @pytest.mark.parametrize(("quiet", "count"), [(False, 1), (True, 0)])
 def test_the_note_is_printed_once_unless_quiet(quiet, count, is_terminal, capsys, monkeypatch) -> None:
     monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
-    with shown_progress(quiet):
+    with show_progress(quiet):
         report_compilation(True)
         report_compilation(True)
     assert capsys.readouterr().err.count(NOTE) == count
@@ -25,7 +25,7 @@ def test_the_note_is_printed_once_unless_quiet(quiet, count, is_terminal, capsys
 
 @pytest.mark.slow
 def test_the_parent_prints_the_note_for_a_worker(capsys) -> None:
-    with shown_progress(quiet=False), one_process() as pool:
+    with show_progress(quiet=False), one_process() as pool:
         future = pool.submit(report_compilation, True)
         future.result()
         wait_for_any([future])

@@ -10,7 +10,7 @@ import click
 import pytest
 
 from feitian_sim.cli import status_line
-from feitian_sim.cli.progress import showing_step, shown_progress
+from feitian_sim.cli.progress import show_progress, show_step
 from feitian_sim.cli.untrusted_input import PrintableStream
 from feitian_sim.experiments.runs.progress import Progress
 from feitian_sim.kernel.jit.compiled import report_compilation
@@ -52,7 +52,7 @@ def attach_terminal(monkeypatch: pytest.MonkeyPatch) -> Terminal:
 
 def test_the_line_moves_while_the_main_thread_compiles(monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = attach_terminal(monkeypatch)
-    with shown_progress(quiet=False) as listener:
+    with show_progress(quiet=False) as listener:
         report_compilation(True)
         terminal.wait_for_frames("compiling (first use only)", count=3)
         report_compilation(False)
@@ -64,7 +64,7 @@ def test_the_line_moves_while_the_main_thread_compiles(monkeypatch: pytest.Monke
 def test_the_line_has_the_elapsed_time(monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = attach_terminal(monkeypatch)
     monkeypatch.setattr(status_line, "monotonic", lambda: 175.0)
-    with status_line.showing_status(lambda: "working", started_s=100.0):
+    with status_line.show_status(lambda: "working", started_s=100.0):
         terminal.wait_for_frames("1:15 working")
 
 
@@ -76,7 +76,7 @@ def test_a_message_and_an_interruption_erase_the_line(monkeypatch: pytest.Monkey
         click.echo("warning: something", err=True)
         raise KeyboardInterrupt
 
-    with pytest.raises(KeyboardInterrupt), showing_step("working"):
+    with pytest.raises(KeyboardInterrupt), show_step("working"):
         work()
     assert "warning: something\n" in terminal.getvalue().split(ERASE)
     assert terminal.getvalue().endswith((ERASE, "\n"))
@@ -86,8 +86,8 @@ def test_a_message_and_an_interruption_erase_the_line(monkeypatch: pytest.Monkey
 def test_there_is_no_line_with_quiet_or_in_a_log(quiet: bool, is_terminal: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = attach_terminal(monkeypatch)
     monkeypatch.setattr(terminal, "isatty", lambda: is_terminal)
-    monkeypatch.setattr("feitian_sim.cli.progress.showing_status", lambda *_: pytest.fail("a line is shown"))
-    with showing_step("working", quiet):
+    monkeypatch.setattr("feitian_sim.cli.progress.show_status", lambda *_: pytest.fail("a line is shown"))
+    with show_step("working", quiet):
         pass
     assert ERASE not in terminal.getvalue()
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.check.timeouts import fit_check
-from feitian_sim.experiments.validation.validate import _validated
+from feitian_sim.experiments.validation.validate import _judge_quantity
 from feitian_sim.fuxi.config.jobs import BlacklistConfig
 from feitian_sim.fuxi.job.blacklist import Blacklist
 from feitian_sim.hardware import ClusterConfig, DataCenter
@@ -253,5 +253,5 @@ def test_an_estimate_may_miss_by_standard_errors(standard_errors: int, ok: bool)
     published = Published.model_validate(
         {**quantity, "estimate": estimate, "tolerance": {"standard_errors": standard_errors}}
     )
-    row = _validated(_cell("duration: 1s"), published, [115.0], error=10.0)
+    row = _judge_quantity(_cell("duration: 1s"), published, [115.0], error=10.0)
     assert (row.tolerance, row.ok) == (10 * standard_errors + 0.5, ok)

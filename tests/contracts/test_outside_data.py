@@ -11,7 +11,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.shipped_scenarios import shipped_scenario
+from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
 from feitian_sim.faults.traces.formats import FORMATS
 from feitian_sim.kernel.settings.datasets import Dataset, datasets, where_to_get
 from feitian_sim.pangu.loads.online_config import MIXES
@@ -43,7 +43,7 @@ def test_only_ci_names_its_data_folder():
 
 @pytest.mark.slow
 def test_the_manifest_has_every_file_that_examples_and_formats_name():
-    files = [file for name in shipped() for file in shipped_scenario(name).outside_data]
+    files = [file for name in shipped() for file in find_shipped_scenario(name).outside_data]
     files += [known.file for known in (*FORMATS.values(), *MIXES.values())]
     assert [file for file in files if not where_to_get(file)] == []
 

@@ -11,7 +11,7 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.shipped_scenarios import shipped_scenario
+from feitian_sim.experiments.shipped_scenarios import find_shipped_scenario
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import Loaded, load, scenario_schema
 from feitian_sim.scenario.inputs import data_file_names
@@ -84,7 +84,7 @@ def _assert_a_copy_is_complete(source: Loaded, name: str, folder: Path) -> None:
         copied = load(copy)
         assert sorted(copied.inputs.values()) == sorted(source.inputs.values())
     missing = {file for file in data_file_names(copied.scenario) if not (folder / file).is_file()}
-    assert missing == set(shipped_scenario(name).outside_data)
+    assert missing == set(find_shipped_scenario(name).outside_data)
 
 
 def test_the_digest_file_has_exactly_the_shipped_scenarios():
@@ -115,7 +115,7 @@ def _check_or_skip(name: str, output: Path, *, resamples: bool) -> Checked:
     try:
         return check(name, output, resamples=resamples)
     except MissingDataError:
-        skip_without(shipped_scenario(name).outside_data)
+        skip_without(find_shipped_scenario(name).outside_data)
         raise
 
 

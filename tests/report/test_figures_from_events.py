@@ -12,7 +12,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.build import build_report
 from feitian_sim.report.data.curves import curves_of, read_run, trace_repair
 from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
-from feitian_sim.report.data.series import held
+from feitian_sim.report.data.series import hold_latest
 from feitian_sim.report.data.stored_run import StoredRun
 from feitian_sim.report.figures.drawing.builder import FigureBuilder
 from feitian_sim.report.figures.drawing.spans import add_strips, list_strips
@@ -57,8 +57,13 @@ def test_a_thinned_curve_keeps_its_peak_its_plateau_and_its_fall():
     chunks = np.concatenate([[0, 20_000], np.arange(20_000)[::-1], [0]]).astype(np.float64)
     thinned = RedundancyLevels(times_s, {1: chunks}).thin()
     assert len(thinned.times_s) < 1000
-    assert held(thinned.times_s, thinned.total, np.array([63.9, 64, 4999, 5010])).tolist() == [0, 20_000, 20_000, 0]
-    assert held(thinned.times_s, thinned.total, times_s) == pytest.approx(chunks, abs=100)
+    assert hold_latest(thinned.times_s, thinned.total, np.array([63.9, 64, 4999, 5010])).tolist() == [
+        0,
+        20_000,
+        20_000,
+        0,
+    ]
+    assert hold_latest(thinned.times_s, thinned.total, times_s) == pytest.approx(chunks, abs=100)
 
 
 @pytest.mark.parametrize(
@@ -93,7 +98,7 @@ def test_degraded_chunks_fall_with_each_repair(tmp_path):
     (console,) = (plot for plot in curves_of(StoredRun(results.directory)) if plot.title == "Chunks degraded")
     lines = [_read_line(results.plot(name), "redundancy", "1 replica missing") for name in ("recovery", "redundancy")]
     for times_s, chunks in [(console.times_s, console.values["1 missing"]), *((line.x, line.y) for line in lines)]:
-        drawn = held(times_s, chunks, at_s)
+        drawn = hold_latest(times_s, chunks, at_s)
         assert np.all((at_least <= drawn) & (drawn <= at_most))
     traffic = _read_line(results.plot("recovery"), "repair", "repair")
     assert np.diff(traffic.x) @ traffic.y[:-1] == pytest.approx(repairs["size_bytes"].sum())
@@ -127,7 +132,7 @@ def test_rare_samples_give_the_curves_of_fine_samples(tmp_path, redundancy):
     assert levels.chunks
     for missing in range(1, samples["missing"].max() + 1):
         own = samples["missing"] == missing
-        drawn = held(levels.times_s, levels.chunks.get(missing, 0 * levels.times_s), samples["time_s"][own])
+        drawn = hold_latest(levels.times_s, levels.chunks.get(missing, 0 * levels.times_s), samples["time_s"][own])
         assert drawn.tolist() == samples["chunks"][own].tolist()
     traffic, fine_traffic = trace_repair(rare), trace_repair(fine)
     totals = [np.append(0, np.cumsum(np.diff(line.x) * line.y[:-1])) for line in (traffic, fine_traffic)]

@@ -16,7 +16,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, Omitted
 from feitian_sim.report.figures.drawing.style import COLUMN_IN
 from feitian_sim.report.figures.run import FIGURES
 from feitian_sim.report.figures.run.completion import shares
-from feitian_sim.report.figures.run.dag import layered
+from feitian_sim.report.figures.run.dag import lay_out_tasks
 from feitian_sim.report.figures.run.gantt import lanes, some_machines
 from feitian_sim.report.figures.run.jobs import ShownTask, critical_path, most_eventful_job, tasks_of
 from tests.support.report.synthetic_jobs import BIG, DURATION_S, FAULT_S, WIDE, write_job_results
@@ -192,7 +192,7 @@ def test_what_runs_at_the_same_time_on_a_machine_lies_in_rows_of_its_own() -> No
 def test_the_graph_shows_every_task_right_of_what_it_waits_for(evidence: RunData, drawings: dict[str, Drawing]) -> None:
     """Two hundred tasks, no two at one place, each deeper than its parents."""
     tasks = tasks_of(evidence.runs[0], WIDE)
-    places = layered(tasks)
+    places = lay_out_tasks(tasks)
     assert len(places) == len(set(places.values())) == 200
     assert all(places[other][0] < places[name][0] for name, task in tasks.items() for other in task.after)
     shown = rows(drawings["job-dag"], "tasks")
@@ -204,7 +204,7 @@ def test_layers_are_ordered_so_that_parallel_chains_do_not_cross() -> None:
     """Chains given in a bad order are straightened."""
     tasks = {f"a{index}": ShownTask(f"a{index}", 1, (), 0, 1) for index in range(4)}
     tasks |= {f"b{index}": ShownTask(f"b{index}", 1, (f"a{3 - index}",), 1, 2) for index in range(4)}
-    places = layered(tasks)
+    places = lay_out_tasks(tasks)
     assert all(places[f"b{index}"][1] == places[f"a{3 - index}"][1] for index in range(4))
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held
+from feitian_sim.report.data.series import Floats, hold_latest
 from feitian_sim.report.plots import Plots
 from feitian_sim.report.sections.workloads import describe_workloads
 
@@ -39,7 +39,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def curve(folder: Path, figure: str, series: str) -> Floats:
     """Return the value of a line in the middle of each second."""
     times_s, values = np.array([(row[2], row[4]) for row in Plots(folder).draw(figure).rows if row[1] == series]).T
-    return held(times_s, values, np.arange(60) + 0.5)
+    return hold_latest(times_s, values, np.arange(60) + 0.5)
 
 
 def test_a_failed_lookup_of_the_schema_is_no_further_error(folder: Path) -> None:

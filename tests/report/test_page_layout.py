@@ -14,7 +14,7 @@ import pytest
 import feitian_sim
 from feitian_sim.report.build import build_report
 from feitian_sim.report.data.cluster_snapshot import ClusterSnapshot, find_worst_time
-from feitian_sim.report.data.machine_views import DOWN, OFF, STATES, listed_changes
+from feitian_sim.report.data.machine_views import DOWN, OFF, STATES, convert_rows_to_changes
 from feitian_sim.report.figures.drawing.gallery import Gallery
 from feitian_sim.report.formats.html import format_page
 from feitian_sim.report.formats.notebook import format_cell
@@ -79,7 +79,7 @@ def _create_cluster_report(rack_count: int, rack_size: int) -> Report:
 )
 def test_the_grid_shows_the_first_moment_with_most_machines_down(changes, expected_s):
     at_start = [(place, 0.0, 0) for place in range(3)]
-    assert find_worst_time(listed_changes([*at_start, *changes])) == expected_s
+    assert find_worst_time(convert_rows_to_changes([*at_start, *changes])) == expected_s
 
 
 def test_the_grid_counts_every_machine_and_leads_to_the_console():

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.results.rollout_history import reached, rollouts_of
+from feitian_sim.experiments.results.rollout_history import format_upgraded_count, rollouts_of
 from feitian_sim.kernel.measures.tables import write_columns
 from feitian_sim.report.build import build_report
 from feitian_sim.report.data.run_data import RunData
@@ -105,8 +105,8 @@ def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> No
         ("1.0", True, 102),
     ]
     canary, rest = good.batches
-    assert (reached([canary]), reached([rest])) == ("1", "2 of 3, 1 offline")
-    assert reached(good.batches) == "3 of 4, 1 offline"
+    assert (format_upgraded_count([canary]), format_upgraded_count([rest])) == ("1", "2 of 3, 1 offline")
+    assert format_upgraded_count(good.batches) == "3 of 4, 1 offline"
     assert rest.installed_s == 342
 
 

@@ -6,12 +6,12 @@ import numpy as np
 
 from feitian_sim.report.data.series import (
     counts,
+    downsample_curve,
     edges,
-    held,
+    hold_latest,
     mean_over_runs,
     over_runs,
     peaks,
-    thinned,
 )
 from feitian_sim.report.figures.drawing.units import amount, latency, rate, round_window_s, run_time, scale_of
 
@@ -25,7 +25,7 @@ def test_an_instant_at_the_end_of_the_run_is_counted() -> None:
 
 
 def test_a_value_is_held_until_the_next_is_known() -> None:
-    shown = held(np.array([1.0, 3.0]), np.array([10.0, 20.0]), np.array([0.0, 1.0, 2.9, 3.0, 9.0]))
+    shown = hold_latest(np.array([1.0, 3.0]), np.array([10.0, 20.0]), np.array([0.0, 1.0, 2.9, 3.0, 9.0]))
     assert shown.tolist() == [0.0, 10.0, 10.0, 20.0, 20.0]
 
 
@@ -54,7 +54,7 @@ def test_what_falls_and_rises_at_one_instant_makes_no_peak() -> None:
 
 
 def test_thinning_keeps_both_ends() -> None:
-    x, _ = thinned(np.arange(12_345.0), np.arange(12_345.0))
+    x, _ = downsample_curve(np.arange(12_345.0), np.arange(12_345.0))
     assert len(x) <= 1000
     assert (x[0], x[-1]) == (0.0, 12_344.0)
 

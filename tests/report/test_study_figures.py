@@ -12,7 +12,7 @@ from matplotlib.text import Text
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.build import build_report
-from feitian_sim.report.data.series import held
+from feitian_sim.report.data.series import hold_latest
 from feitian_sim.report.figures.drawing.builder import Drawing
 from feitian_sim.report.figures.drawing.time_plot import SpanKind
 from feitian_sim.report.figures.drawing.units import share_scale
@@ -221,7 +221,7 @@ def test_the_recovery_of_a_service_shows_the_outage_of_the_variant_that_has_one(
     assert outage.end_s - outage.start_s == pytest.approx(measured)
     (throughput,) = (panel for panel in record.panels if panel.name == "warp")
     times_s = np.linspace(outage.start_s, outage.end_s, 200)
-    during = {line.label: held(line.series.x, line.series.y, times_s).mean() for line in throughput.lines}
+    during = {line.label: hold_latest(line.series.x, line.series.y, times_s).mean() for line in throughput.lines}
     # Eight clients that think for 500 ms send up to 16 requests per second.
     assert during["stopped"] == pytest.approx(16, rel=0.1)
     assert during["power off"] < during["stopped"] / 2

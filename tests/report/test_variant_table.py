@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.requests import measure_after_warmup
-from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.experiments.runs.run_folder import open_stored_tables
 from feitian_sim.experiments.runs.stored_requests import find_workload_requests
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -124,7 +124,7 @@ def test_each_workload_fault_and_period_is_on_the_screen(system: str, tmp_path: 
     (values,) = SWEEPS[system]["sweep"].values()
     for column, value in enumerate(values):
         (folder,) = tmp_path.glob(f"study-*-sweep/runs/*={str(value).replace('/', '_')}/run=0000")
-        tables = stored_tables(folder, json.loads((folder / "summary.json").read_text())["duration_s"], 0.0)
+        tables = open_stored_tables(folder, json.loads((folder / "summary.json").read_text())["duration_s"], 0.0)
         loads = dict(find_workload_requests(folder))
         for load in SWEEPS[system]["load"]:
             stats = measure_after_warmup(loads[load["name"]], 0.0)

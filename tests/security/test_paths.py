@@ -16,7 +16,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.cli.untrusted_input import reading_results
+from feitian_sim.cli.untrusted_input import report_damaged_results
 from feitian_sim.experiments.check.failure_scenario import keep
 from feitian_sim.experiments.check.run_trial import Finding
 from feitian_sim.experiments.check.shrink import Shrunk
@@ -250,7 +250,7 @@ def test_damaged_files_are_not_internal_errors(site: Site, kind: str):
 
 
 def test_a_bug_in_a_repeated_simulation_is_still_a_bug():
-    with pytest.raises(AttributeError), reading_results([Path("folder")]):
+    with pytest.raises(AttributeError), report_damaged_results([Path("folder")]):
         single_run.run_once(None, 0, None)  # type: ignore[arg-type]
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.validation.recorded_alarms import counted_samples
+from feitian_sim.experiments.validation.recorded_alarms import count_samples
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load
 from feitian_sim.scenario.validation_config import RecordedSeries
@@ -34,7 +34,7 @@ def test_alarms_on_series_of_cloud_machines(
     loaded = load(scenarios / "validation" / "alarms.yaml", data=[data_dir])
     folder = "metrics_nab"
     series = RecordedSeries(rule="gaussian", file=f"{folder}/{name}.csv", labels=f"{folder}/windows.json", count="quiet")
-    assert tuple(counted_samples(loaded, series).values()) == published
+    assert tuple(count_samples(loaded, series).values()) == published
 
 
 @pytest.mark.slow

@@ -20,7 +20,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from feitian_sim.experiments.validation.agreement import count_agreement
-from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, Validated, left_out_rows
+from feitian_sim.experiments.validation.validate import FAILED, LEFT_OUT, Validated, list_skipped_rows
 from feitian_sim.report.figures.drawing.style import image
 from feitian_sim.report.render import report
 from feitian_sim.scenario import load
@@ -94,7 +94,7 @@ def _validation_rows(quick: bool, path: Path) -> list[Validated]:
     loaded = load(path)
     assert loaded.scenario.validation is not None, path
     is_skipped = quick and not loaded.scenario.validation.quick
-    return left_out_rows(loaded, "not quick") if is_skipped else validations.rows_of(path)
+    return list_skipped_rows(loaded, "not quick") if is_skipped else validations.rows_of(path)
 
 
 def read_table(table: Path) -> list[dict[str, str]]:

@@ -29,7 +29,7 @@ def create_request_finder(
     """Return a function that returns :func:`requests_of` the load with a name, in the stored run with these tables."""
     lookup = FactLookup(run_folder)
     ended = [(entry.load, entry.kind) for entry in lookup.requests()]
-    binned = lookup.binned()
+    binned = lookup.list_binned_kinds()
 
     def find_requests(name: str) -> LoadRequests | None:
         kinds = [kind for load, kind in ended if load == name] or binned

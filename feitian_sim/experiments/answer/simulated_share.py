@@ -37,7 +37,7 @@ def describe_model(*, is_batched: bool) -> str:
     return "batched model (no messages or Paxos)" if is_batched else "explicit model (every message)"
 
 
-def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
+def describe_sampling(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
     """Return a sentence on batched requests and one on weighted rows, if any variant's mean metrics show them."""
     variants = list(variants)
     weights = [weight for values in variants if (weight := values.get(_WEIGHT))]
@@ -59,6 +59,6 @@ def _describe_requests(variants: Iterable[Mapping[str, float | None]]) -> list[s
     return [f"Requests were simulated one by one for {share} of the time ({count} in a run){rest}."]
 
 
-def shared_layout_sentence(who: str = "The runs") -> str:
+def describe_shared_layout(who: str = "The runs") -> str:
     """Say what ``pangu.share_layout`` means for the intervals over the runs that ``who`` names."""
     return f"{who} share one layout and survey (pangu.share_layout): intervals leave out the randomness of placement."

@@ -17,7 +17,7 @@ _UNAVAILABLE = (Effect.LEADERLESS, Effect.OUTAGE)
 AFFECTED = "affected:"
 
 
-def found_text(verdict: Verdict) -> str:
+def format_measured_value(verdict: Verdict) -> str:
     """Format an expectation's measured value; with several runs, add how many runs missed the expectation."""
     if verdict.found is None and verdict.withheld:
         return f"withheld, because {verdict.withheld}"

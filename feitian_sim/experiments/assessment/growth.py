@@ -10,7 +10,7 @@ from feitian_sim.experiments.assessment.observed import (
     observe_to_end,
     reload,
     reload_steady,
-    sharing_layout,
+    share_layout,
 )
 from feitian_sim.experiments.studies.incidents import (
     BALANCING,
@@ -38,7 +38,7 @@ def measure_growth(design: Design) -> Growth | Missing:
     design.notify("simulating the addition of a rack")
     try:
         growing = derive_growth(design.loaded)
-        with sharing_layout(design):
+        with share_layout(design):
             probe_settings = ("load=[]", "pangu.scrub=null", *list_time_settings(PROBE_S, samples=2))
             record = observe(growing, design.run, probe_settings, () if growing.scenario.load else _VALUES).record
             if is_unfinished(record.metrics, "pangu.balance_moved_bytes"):

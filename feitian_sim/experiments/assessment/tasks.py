@@ -19,7 +19,7 @@ from feitian_sim.experiments.assessment.room import shrink_to_fit
 from feitian_sim.experiments.assessment.rows import SWITCH, list_cells, list_rows
 from feitian_sim.experiments.assessment.setup import describe_setup
 from feitian_sim.experiments.assessment.table import Cell, Column, DesignTable, dump_record, read_record
-from feitian_sim.experiments.results.confinement import confined, remove
+from feitian_sim.experiments.results.confinement import join_inside, remove
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec, load_spec
@@ -177,7 +177,7 @@ def _list_points(study: Study, today: Point | None) -> list[Point]:
 
 
 def _locate(context: Context, point: Point, run: int) -> Path:
-    return run_folder(confined(context.folder, "runs", "designs", point.folder), run)
+    return run_folder(join_inside(context.folder, "runs", "designs", point.folder), run)
 
 
 def _create_error(study: Study, reasons: dict[Point, str]) -> ScenarioError:

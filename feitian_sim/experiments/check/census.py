@@ -35,8 +35,10 @@ def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTarget
     assert fault_free.scenario.check is not None
     until_ns, focus = fault_free.scenario.check.faults_until, focus_roles(fault_free.scenario, targets.roles)
     roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
-    found = _seen(fault_free, targets, roles, until_ns)
-    for key, seen in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
+    found = _observe_first_phase(fault_free, targets, roles, until_ns)
+    for key, seen in _observe_first_phase(
+        with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns
+    ).items():
         found.setdefault(key, replace(seen, follows_faults=True))
     for kind, is_canonical in declared_facts().items():
         if is_canonical and kind.partition(".")[0] in focus:
@@ -64,7 +66,7 @@ def _failures(targets: FaultTargets, roles: Collection[str], until_ns: int) -> l
     ]
 
 
-def _seen(
+def _observe_first_phase(
     loaded: Loaded, targets: FaultTargets, roles: Collection[str], until_ns: int
 ) -> dict[tuple[str, str, str], Occurrence]:
     """Run the first phase, and return what occurred by the key of ``when``, its value and the caller's role."""
@@ -86,7 +88,7 @@ def _seen(
         counts[which] += 1
         if counts[which] <= _LOOKUPS and not (which in found and found[which].processes):
             of_fact = {party: parties(fact, party, platform.daemons) for party in ("emitter", "peer")}
-            found[which] = _described(*which, of_fact, targets, roles)
+            found[which] = _describe_occurrence(*which, of_fact, targets, roles)
 
     def subscribe(facts: FactBus) -> None:
         for kind in declared_facts():
@@ -105,7 +107,7 @@ def _seen(
     return {which: replace(seen, count=counts[which]) for which, seen in found.items()}
 
 
-def _described(
+def _describe_occurrence(
     key: str, name: str, caller: str, of_fact: Mapping[str, Sequence[Any]], targets: FaultTargets, roles: Collection[str]
 ) -> Occurrence:
     role_of = {

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.check.failure_scenario import SavedFailure, keep
-from feitian_sim.experiments.check.repeatability import repeated
+from feitian_sim.experiments.check.repeatability import check_repeatable
 from feitian_sim.experiments.check.seed_search import (
     ENOUGH_SEEDS,
     SearchResult,
@@ -19,7 +19,7 @@ from feitian_sim.experiments.check.seed_search import (
 from feitian_sim.experiments.check.shrink import Shrinker
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.manifest import total_digest
-from feitian_sim.experiments.results.store import probe, wrapping_os_errors
+from feitian_sim.experiments.results.store import probe, wrap_os_errors
 from feitian_sim.kernel import InvariantError
 
 #: Number of failing seeds that are shrunk; the others are only named.
@@ -93,7 +93,7 @@ def prepare(generators: Sequence[TrialGenerator], output: Path | None) -> None:
     If a user's assertion fails without random faults, the error is an InvariantError with the bug report.
     """
     if output is not None:
-        with wrapping_os_errors(output):
+        with wrap_os_errors(output):
             probe(output)
     for generator in generators:
         reject_idle_invariants(generator)
@@ -115,11 +115,11 @@ def conclude(
     notify: Callable[[str], None] = lambda _: None,
 ) -> Checked:
     """Repeat the first ``double`` seeds, and shrink the first failures into ``output`` unless it is None."""
-    leaks = [where for seed in sorted(found.digests)[:double] for where in repeated(generator, seed)]
-    return Checked(generator, found, [] if output is None else _kept(generator, found, output, notify), leaks)
+    leaks = [where for seed in sorted(found.digests)[:double] for where in check_repeatable(generator, seed)]
+    return Checked(generator, found, [] if output is None else _shrink_and_save(generator, found, output, notify), leaks)
 
 
-def _kept(
+def _shrink_and_save(
     generator: TrialGenerator, found: SearchResult, output: Path, notify: Callable[[str], None]
 ) -> list[SavedFailure]:
     kept = []

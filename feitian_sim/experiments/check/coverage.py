@@ -66,7 +66,7 @@ class Tally:
         facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
         facts.subscribe(MessageReceived, lambda _, fact: self._add("messages", method_name(fact.message_class)))
         facts.subscribe(MessageDenied, lambda _, fact: self._add("rejections", f"zhongkui.{fact.reason}"))
-        facts.subscribe(ResultReceived, self._ended)
+        facts.subscribe(ResultReceived, self._on_call_ended)
 
     def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
         """Return the run's coverage counts, merged with the evaluation count of each invariant."""
@@ -75,7 +75,7 @@ class Tally:
     def _add(self, group: Group, name: str, times: int = 1) -> None:
         self._counts[group, name] += times
 
-    def _ended(self, _: int, fact: ResultReceived) -> None:
+    def _on_call_ended(self, _: int, fact: ResultReceived) -> None:
         if fact.error:
             self._add("rejections", f"kuafu.{fact.error}")
             return

@@ -76,7 +76,7 @@ class SavedFailure:
 
     def replay(self) -> str:
         """Run the file with the present code. Return the id of the invariant that it violates; empty if all hold."""
-        return replayed(load(self.path))
+        return find_violated_invariant(load(self.path))
 
 
 def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path) -> SavedFailure:
@@ -95,7 +95,9 @@ def keep(generator: TrialGenerator, shrunk: Shrunk, first: Finding, folder: Path
         raise EnvironmentFailure(f"{path} cannot be written: {error.strerror}") from None
     loaded = load_text(text, folder, str(path), data=generator.loaded.data_dirs)
     last_messages = _LastMessages()
-    replays = replayed(loaded) == replayed(loaded, last_messages.subscribe) == finding.invariant
+    replays = (
+        find_violated_invariant(loaded) == find_violated_invariant(loaded, last_messages.subscribe) == finding.invariant
+    )
     given_dirs = [directory for directory in generator.loaded.data_dirs if directory not in data_dirs(())]
     data = [word for directory in given_dirs for word in ("--data", str(directory))]
     diagram = []
@@ -167,18 +169,18 @@ def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> st
         if (origin.base_dir / name).is_file()
     }
 
-    def moved(value: Any) -> Any:
+    def relocate_paths(value: Any) -> Any:
         if isinstance(value, dict):
-            return {key: moved(item) for key, item in value.items()}
+            return {key: relocate_paths(item) for key, item in value.items()}
         if isinstance(value, list):
-            return [moved(item) for item in value]
+            return [relocate_paths(item) for item in value]
         if isinstance(value, str):
             # A class of the user is ``file.py:Class``.
             name, colon, rest = value.partition(":")
             return ways.get(name, name) + colon + rest
         return value
 
-    return scenario_text(moved(document))
+    return scenario_text(relocate_paths(document))
 
 
 def scenario_text(document: dict[str, Any]) -> str:
@@ -192,7 +194,7 @@ def scenario_text(document: dict[str, Any]) -> str:
     return out.getvalue()
 
 
-def replayed(loaded: Loaded, subscribe: Callable[[FactBus], None] | None = None) -> str:
+def find_violated_invariant(loaded: Loaded, subscribe: Callable[[FactBus], None] | None = None) -> str:
     """The invariant that a scenario violates when it is run; empty when all hold."""
     try:
         Platform(loaded, 0, tables=False, subscribe=subscribe).simulate()

@@ -74,16 +74,18 @@ class Knobs:
             for option in self.options:
                 stream = declared.child(option.key)
                 if stream.uniform() < (share if option.system in self._focus else share * _OTHERS):
-                    settings += self._drawn(option, stream, may_give_up=may_give_up and option.system in self._focus)
-        return self.applied(tuple(settings))[0]
+                    settings += self._draw_option(
+                        option, stream, may_give_up=may_give_up and option.system in self._focus
+                    )
+        return self.apply_valid(tuple(settings))[0]
 
-    def applied(self, settings: tuple[Setting, ...]) -> tuple[tuple[Setting, ...], Scenario]:
+    def apply_valid(self, settings: tuple[Setting, ...]) -> tuple[tuple[Setting, ...], Scenario]:
         """Return the settings that are valid together, and the scenario with them. Of two in conflict the first stays."""
         if settings not in self._latest[:2]:
-            self._latest = (settings, *self._added((), self._loaded.scenario, settings))
+            self._latest = (settings, *self._add_valid((), self._loaded.scenario, settings))
         return self._latest[1:]
 
-    def _added(
+    def _add_valid(
         self, kept: tuple[Setting, ...], scenario: Scenario, more: tuple[Setting, ...]
     ) -> tuple[tuple[Setting, ...], Scenario]:
         with suppress(ScenarioError):
@@ -91,9 +93,9 @@ class Knobs:
         if len(more) == 1:
             return kept, scenario
         half = len(more) // 2
-        return self._added(*self._added(kept, scenario, more[:half]), more[half:])
+        return self._add_valid(*self._add_valid(kept, scenario, more[:half]), more[half:])
 
-    def _drawn(self, option: Option, stream: Stream, *, may_give_up: bool) -> list[Setting]:
+    def _draw_option(self, option: Option, stream: Stream, *, may_give_up: bool) -> list[Setting]:
         """Draw a value of one option; nothing if it is the scenario's own, or if it makes clients give up and may not."""
         current = getattr(option.section, option.name)
         value = option.knob.draw(stream, current, self._scales)
@@ -119,7 +121,7 @@ def _list_parts(scenario: Scenario) -> Iterator[tuple[str, KeyPath, object]]:
 def _options(scenario: Scenario) -> Iterator[Option]:
     for system, root, part in _list_parts(scenario):
         for path, section in models_in(part, root):
-            for name, knob in declared_knobs(type(section)).items():
+            for name, knob in list_declared_knobs(type(section)).items():
                 if isinstance(knob, GivingUp) and not getattr(section, "is_checked_giving_up", False):
                     continue
                 value = getattr(section, name)
@@ -137,7 +139,7 @@ def _parse_default(model: type[BaseModel], name: str) -> object:
 
 
 @cache
-def declared_knobs(model: type[BaseModel]) -> dict[str, Knob]:
+def list_declared_knobs(model: type[BaseModel]) -> dict[str, Knob]:
     """The markers of a model's fields by name, including those of the fields that it overrides."""
     return {
         name: marker

@@ -25,7 +25,7 @@ from feitian_sim.scenario.source.in_memory import InMemory
 _HASH_SEEDS = ("11", "12")
 
 
-def repeated(generator: TrialGenerator, seed: int) -> list[str]:
+def check_repeatable(generator: TrialGenerator, seed: int) -> list[str]:
     """Run a seed three times, and return a message if the digests differ; otherwise an empty list."""
     trial = generator.trial(seed)
     first = evaluate_trial(generator, trial)

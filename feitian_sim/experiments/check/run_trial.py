@@ -91,7 +91,7 @@ def _run_and_collect(generator: TrialGenerator, trial: Trial, recorder: Any, cov
     was_collecting = gc.isenabled()
     gc.disable()
     try:
-        return _evaluated(generator, trial, recorder, coverage, Behaviours() if behaviours else None)
+        return _simulate_and_judge(generator, trial, recorder, coverage, Behaviours() if behaviours else None)
     finally:
         generator.evaluated += 1
         gc.collect(2 if not generator.evaluated % _CHECK_ALL_EVERY else 0)
@@ -99,7 +99,7 @@ def _run_and_collect(generator: TrialGenerator, trial: Trial, recorder: Any, cov
             gc.enable()
 
 
-def _evaluated(
+def _simulate_and_judge(
     generator: TrialGenerator, trial: Trial, recorder: Any, coverage: bool, seen: Behaviours | None
 ) -> Finding:
     started_s = process_time()

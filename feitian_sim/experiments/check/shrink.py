@@ -144,10 +144,10 @@ class Shrinker:
         self._try(replace(trial, loads=loads))
 
     def _faults(self) -> None:
-        minimised(list(self.best.trial.faults), lambda left: self._try(replace(self.best.trial, faults=tuple(left))))
+        minimise(list(self.best.trial.faults), lambda left: self._try(replace(self.best.trial, faults=tuple(left))))
 
     def _loads(self) -> None:
-        minimised(list(self.best.trial.loads), lambda left: self._try(replace(self.best.trial, loads=tuple(left))))
+        minimise(list(self.best.trial.loads), lambda left: self._try(replace(self.best.trial, loads=tuple(left))))
 
     def _operations(self) -> None:
         for place, load in enumerate(self.best.trial.loads):
@@ -155,7 +155,7 @@ class Shrinker:
                 continue
             for client in dict.fromkeys(step["client"] for step in load["script"]):
                 self._try_script(place, [step for step in self._steps(place) if step["client"] != client])
-            minimised(self._steps(place), lambda left, place=place: self._try_script(place, left))  # type: ignore[misc]
+            minimise(self._steps(place), lambda left, place=place: self._try_script(place, left))  # type: ignore[misc]
 
     def _steps(self, place: int) -> list[dict[str, Any]]:
         return list(self.best.trial.loads[place]["script"])
@@ -199,7 +199,7 @@ class Shrinker:
         return False
 
     def _knobs(self) -> None:
-        minimised(list(self.best.trial.knobs), lambda left: self._try(replace(self.best.trial, knobs=tuple(left))))
+        minimise(list(self.best.trial.knobs), lambda left: self._try(replace(self.best.trial, knobs=tuple(left))))
 
     def _cut_short(self, slack: float) -> None:
         """Shorten the trial to end at ``slack`` times the time of the violation.
@@ -229,7 +229,7 @@ def _names(loads: Sequence[Mapping[str, Any]]) -> list[str]:
 
 
 def _record_operations(sim: Simulation, steps: dict[str, list[dict[str, Any]]]) -> None:
-    def invoked(now_ns: int, fact: Any) -> None:
+    def on_operation_invoked(now_ns: int, fact: Any) -> None:
         if fact.number < 0:
             # The load adds this operation by itself, also to a script.
             return
@@ -239,11 +239,11 @@ def _record_operations(sim: Simulation, steps: dict[str, list[dict[str, Any]]]) 
             step["argument"] = fact.argument
         steps.setdefault(fact.load, []).append(step)
 
-    sim.facts.subscribe("history.invoked", invoked)
+    sim.facts.subscribe("history.invoked", on_operation_invoked)
 
 
 def _record_deviations(sim: Simulation, affected: list[dict[str, Any]]) -> None:
-    def deviated(_: int, fact: Any) -> None:
+    def on_message_deviated(_: int, fact: Any) -> None:
         line = {
             "kind": "network-message",
             "source": fact.source,
@@ -255,10 +255,10 @@ def _record_deviations(sim: Simulation, affected: list[dict[str, Any]]) -> None:
             line["delay"] = f"{fact.delay_ns}ns"
         affected.append(line)
 
-    sim.facts.subscribe("faults.deviation", deviated)
+    sim.facts.subscribe("faults.deviation", on_message_deviated)
 
 
-def minimised(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
+def minimise(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
     """Minimise a failing list by delta debugging, until no single item can be removed.
 
     Halves of the list are removed first, then quarters and so on, and finally single items. ``fails`` is called only on

@@ -125,7 +125,7 @@ class TrialGenerator:
             raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
         self._plugin_roles = _find_plugin_roles(loaded)
         hosted = {**roles(loaded.scenario), **self._plugin_roles}
-        groups = tuple(role for role in _elected_roles(loaded.scenario) if role in hosted)
+        groups = tuple(role for role in _list_elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
         where = places(loaded.scenario.cluster, hosted)
         hosted[PROXY_ROLE] = tuple(machine for machine in hosted.get(PROXY_ROLE, ()) if machine in where.servers)
@@ -243,7 +243,7 @@ class TrialGenerator:
             triggered += draw_reconnections(stream("reconnections"), self.trigger_kinds)
         if settings is None:
             settings = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
-        knobs, scenario = self.knobs.applied(settings)
+        knobs, scenario = self.knobs.apply_valid(settings)
         # What may be lost or stay faulty depends on the drawn redundancy.
         lost = limit_disk_losses(scenario, budget.disks_lost) if self.profile != "none" else 0
         if lost and self.targets.has_disks:
@@ -307,7 +307,7 @@ class TrialGenerator:
 
     def scenario(self, trial: Trial) -> Loaded:
         """The scenario of a trial, ready to run."""
-        scenario = self.knobs.applied(trial.knobs)[1]
+        scenario = self.knobs.apply_valid(trial.knobs)[1]
         check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
@@ -334,7 +334,7 @@ class TrialGenerator:
 
     def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
         """Return the contents of a scenario file that reproduces the trial."""
-        data = _plain(settings_written(self.loaded, self.knobs.applied(trial.knobs)[0]))
+        data = _plain(settings_written(self.loaded, self.knobs.apply_valid(trial.knobs)[0]))
         for key in ("sweep", "variants", "conditions", "expect", "runs", "question", "description"):
             data.pop(key, None)
         check = data.get("check") or {}
@@ -380,7 +380,7 @@ def _find_plugin_roles(loaded: Loaded) -> dict[str, tuple[str, ...]]:
     return plugin_roles
 
 
-def _elected_roles(scenario: Scenario) -> Iterator[str]:
+def _list_elected_roles(scenario: Scenario) -> Iterator[str]:
     """Yield the roles whose leaders can be fault targets.
 
     Platform roles come before service roles. The order matters, because the random choices depend on it.

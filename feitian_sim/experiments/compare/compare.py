@@ -195,8 +195,10 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
     labels, expectations = [point.label for point in study.points], study.base.expectations
     comparison = replace(
         comparison_of(labelled, labels, _find_baseline(study, baseline), summaries.units_of(tuple(library()))),
-        references=_published(study),
-        verdicts={point.label: summaries.evaluated(expectations, runs) for point, runs in outcomes.by_point.items()},
+        references=_read_references(study),
+        verdicts={
+            point.label: summaries.evaluate_expectations(expectations, runs) for point, runs in outcomes.by_point.items()
+        },
         expected_failures=tuple(
             (point.label, expectation.metric)
             for point in study.points
@@ -211,7 +213,7 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
     return add_conditions(comparison, study)
 
 
-def _published(study: Study) -> dict[str, Reference]:
+def _read_references(study: Study) -> dict[str, Reference]:
     """Return the reference values from the scenario's ``validation:`` section, by metric.
 
     The result is empty if overrides have changed the scenario.

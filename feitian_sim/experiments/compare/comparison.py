@@ -223,7 +223,7 @@ class Comparison:
             return replace(found, low=None, high=None, method="one layout")
         return found
 
-    def lost(self, label: str) -> tuple[int, int, float, float] | None:
+    def count_runs_with_loss(self, label: str) -> tuple[int, int, float, float] | None:
         """Return (runs that lost data, all runs, low, high); low and high are the 95 % Wilson interval."""
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
         return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import expectation_label
-from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE, shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE, describe_sampling, describe_shared_layout
 from feitian_sim.experiments.compare.choice import choose_variant, describe_limits
 from feitian_sim.experiments.compare.comparison import Cell, Comparison, Condition
 from feitian_sim.experiments.results.confinement import text_file
@@ -32,7 +32,7 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "answer": list(choice.sentences),
         "method": [
             *describe_limits(comparison),
-            *simulated_sentences(comparison.means.values()),
+            *describe_sampling(comparison.means.values()),
             *_layout_note(comparison),
         ],
         "recommended": list(choice.chosen),
@@ -46,7 +46,7 @@ def build_document(comparison: Comparison, definitions: Mapping[str, str], *, on
         "run_counts": {label: len(comparison.runs[label]) for label in comparison.labels},
         "pairing": "run n of every variant draws the same chance (common random numbers)",
         "intervals": "95 %; of differences simultaneous over the variants (Dunnett on pairs, or BCa for quantiles)",
-        "runs_with_loss": {label: _lost_row(comparison, label) for label in comparison.labels},
+        "runs_with_loss": {label: _describe_data_loss(comparison, label) for label in comparison.labels},
         "expectations": _expectation_rows(comparison),
         "goals": goals,
         "show": list(comparison.requested),
@@ -69,7 +69,7 @@ def _layout_note(comparison: Comparison) -> list[str]:
     if not any(len(comparison.runs[label]) > 1 for label in sharing):
         return []
     who = "each variant" if len(sharing) == len(comparison.labels) else " and ".join(sharing)
-    return [shared_layout_sentence(f"The runs of {who}")]
+    return [describe_shared_layout(f"The runs of {who}")]
 
 
 def _expectation_rows(comparison: Comparison) -> list[dict[str, Any]]:
@@ -84,8 +84,8 @@ def _expectation_rows(comparison: Comparison) -> list[dict[str, Any]]:
     return list(rows.values())
 
 
-def _lost_row(comparison: Comparison, label: str) -> dict[str, Any] | None:
-    found = comparison.lost(label)
+def _describe_data_loss(comparison: Comparison, label: str) -> dict[str, Any] | None:
+    found = comparison.count_runs_with_loss(label)
     return None if found is None else {"hits": found[0], "runs": found[1], "interval": [found[2], found[3]]}
 
 

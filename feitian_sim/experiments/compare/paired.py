@@ -74,7 +74,7 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
     if min(pairs) == max(pairs):
         return Difference(value, value, value, len(pairs), "equal")
     if name.endswith(_SKEWED) and len(pairs) >= _FEWEST_FOR_BOOTSTRAP:
-        low_high = bootstrapped(name, pairs, 1 - (1 - CONFIDENCE) / max(1, variants))
+        low_high = bootstrap_mean_interval(name, pairs, 1 - (1 - CONFIDENCE) / max(1, variants))
         if low_high is not None:
             return Difference(value, *low_high, len(pairs), "BCa")
     error = float(np.std(pairs, ddof=1)) / math.sqrt(len(pairs))
@@ -82,7 +82,7 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
     return Difference(value, value - half, value + half, len(pairs), "t" if variants == 1 else "Dunnett")
 
 
-def bootstrapped(name: str, values: Sequence[float], confidence: float) -> tuple[float, float] | None:
+def bootstrap_mean_interval(name: str, values: Sequence[float], confidence: float) -> tuple[float, float] | None:
     """Return the mean's BCa bootstrap interval, seeded by ``name``; None if the values are too similar."""
     import warnings
 
@@ -120,20 +120,20 @@ def critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) 
     law = multivariate_t(shape=shape, df=freedom)
     edge = np.ones(variants)
 
-    def missing(bound: float) -> float:
+    def measure_excess_coverage(bound: float) -> float:
         inside = law.cdf(bound * edge, lower_limit=-bound * edge, random_state=1, maxpts=20_000 * variants)
         return float(inside) - confidence
 
     # Bonferroni's bound is an upper bound.
     above = float(t.ppf(1 - (1 - confidence) / (2 * variants), freedom)) * 1.02
-    return float(brentq(missing, alone, above, xtol=1e-3))
+    return float(brentq(measure_excess_coverage, alone, above, xtol=1e-3))
 
 
 def interval_of(name: str, values: Sequence[float]) -> tuple[float, float] | None:
     """The 95 % interval of one variant's mean: BCa for skewed metrics with enough runs, else Student's t."""
     is_known = not any(isinstance(value, AtLeast) for value in values)
     if is_known and name.endswith(_SKEWED) and len(values) >= _FEWEST_FOR_BOOTSTRAP and min(values) < max(values):
-        found = bootstrapped(name, values, CONFIDENCE)
+        found = bootstrap_mean_interval(name, values, CONFIDENCE)
         if found is not None:
             return found
     return compute_metric_interval(name, values)

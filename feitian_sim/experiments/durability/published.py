@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.experiments.losses.estimator import LossEstimator
-from feitian_sim.experiments.losses.figures import YEAR_S, any_loss, falling
+from feitian_sim.experiments.losses.figures import YEAR_S, any_loss, apply_decreasing
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.pangu.durability.verdict import NAMES
@@ -31,7 +31,7 @@ class Estimated:
     method: str
 
 
-def _colliding_pairs(layout: Layout) -> float:
+def _count_colliding_pairs(layout: Layout) -> float:
     counts = np.unique(layout.encoded(np.sort(layout.rows, axis=1)), return_counts=True)[1]
     return float((counts * (counts - 1) // 2).sum())
 
@@ -42,7 +42,7 @@ def _pieces(layout: Layout) -> np.ndarray[tuple[int, ...], np.dtype[np.float64]]
 
 _OF_LAYOUT: Mapping[str, Callable[[Layout], float]] = {
     "copysets": lambda layout: len(layout.codes),
-    "colliding-pairs": _colliding_pairs,
+    "colliding-pairs": _count_colliding_pairs,
     "scatter-width": lambda layout: layout.scatter_widths.mean(),
     "racks-apart-share": lambda layout: apart_ratio(layout, layout.view.rack),
     "one-rack-share": lambda layout: domain_risk(layout, layout.view.rack, 1).expected_chunks / layout.chunks,
@@ -113,7 +113,7 @@ class Estimator:
 
 def _of_losses(figure: str, losses: Losses, estimator: LossEstimator) -> Estimate:
     per_year, per_group = YEAR_S / estimator.horizon_s, 1 / estimator.table.groups
-    inverse = falling(losses.incidents, lambda count: 1 / count)
+    inverse = apply_decreasing(losses.incidents, lambda count: 1 / count)
     return {
         "mttdl": inverse * estimator.horizon_s,
         "any-loss": any_loss(losses.hazard),

@@ -28,8 +28,8 @@ from feitian_sim.experiments.assessment.rows import WITHOUT_RACKS, know_any_rack
 from feitian_sim.experiments.assessment.table import Column, DesignTable, RowDefinition, dump_table
 from feitian_sim.experiments.assessment.tasks import assess_designs
 from feitian_sim.experiments.durability.task import assessment_task, create_cell, read_yearly_risk
-from feitian_sim.experiments.losses.estimator import checked_horizon_ns
-from feitian_sim.experiments.losses.figures import METRICS, MTTDL, YEAR_S, Figure, falling
+from feitian_sim.experiments.losses.estimator import require_horizon_ns
+from feitian_sim.experiments.losses.figures import METRICS, MTTDL, YEAR_S, Figure, apply_decreasing
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.summary import write_json
@@ -65,7 +65,7 @@ class Durability(StudyKind):
         """See :class:`..studies.request.StudyKind`."""
         study = request.study(own_sweep="optional")
         for variant in study.variants.values():
-            checked_horizon_ns(variant)
+            require_horizon_ns(variant)
         return replace(study, diagnostics=(*study.warn_of_unevaluated(), *study.warn_of_unequal_data()))
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[None]]:
@@ -148,7 +148,9 @@ def _add_design_figures(variant: dict[str, Any], column: Column, *, knows_any_ra
         yearly = assessment.yearly
         # A loss that is nearly certain says little of the time between losses.
         if isinstance(yearly, Risk) and not yearly.left_out and yearly.chance.high < 1:
-            figures[MTTDL] = create_cell(falling(hazard_of(yearly.chance), lambda rate: YEAR_S / rate), "assessment")
+            figures[MTTDL] = create_cell(
+                apply_decreasing(hazard_of(yearly.chance), lambda rate: YEAR_S / rate), "assessment"
+            )
     if COST in column.cells and column.cells[COST].is_comparable and (cost := column.cells[COST].value) is not None:
         figures[COST] = create_cell(Estimate.exact(cost), "assessment")
     return variant | {"figures": variant["figures"] | figures}

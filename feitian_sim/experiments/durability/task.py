@@ -12,7 +12,7 @@ from feitian_sim.experiments.assessment.model import Missing, Risk
 from feitian_sim.experiments.assessment.risks import add_default_faults, compute_yearly_risk
 from feitian_sim.experiments.assessment.table import dump_record, read_record
 from feitian_sim.experiments.losses.estimator import LossEstimator, Verdict, run_figures
-from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, falling, loss_figures
+from feitian_sim.experiments.losses.figures import LOSS_METRICS, MTTDL, apply_decreasing, loss_figures
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, dump_diagnostics
@@ -104,12 +104,12 @@ def _method(estimator: LossEstimator, finding: Finding) -> dict[str, Any]:
     if losses is not None and not finding.refused:
         amounts = loss_figures(losses, estimator.horizon_s, estimator.runs.layout.data_bytes)
         if finding.method == "plain":
-            amounts[MTTDL] = falling(losses.incidents, lambda count: estimator.horizon_s / count)
+            amounts[MTTDL] = apply_decreasing(losses.incidents, lambda count: estimator.horizon_s / count)
         figures = {name: create_cell(amount, finding.method) for name, amount in amounts.items()}
     found = {
         "rejection_reason": finding.refused,
         "left_out": finding.left_out,
-        "effective_samples": None if losses is None else _kept(losses.effective),
+        "effective_samples": None if losses is None else _round_for_storage(losses.effective),
         "figures": figures,
     }
     if finding.method == "plain" and losses is not None:
@@ -120,12 +120,12 @@ def _method(estimator: LossEstimator, finding: Finding) -> dict[str, Any]:
 def create_cell(amount: Estimate, method: str) -> dict[str, Any]:
     """Return an estimate as one of the ``figures`` of :func:`variant_document`."""
     return {
-        "value": _kept(amount.value),
-        "interval": [_kept(amount.low), _kept(amount.high)],
-        "effective_samples": _kept(amount.effective),
+        "value": _round_for_storage(amount.value),
+        "interval": [_round_for_storage(amount.low), _round_for_storage(amount.high)],
+        "effective_samples": _round_for_storage(amount.effective),
         "method": method,
     }
 
 
-def _kept(value: float) -> float | None:
+def _round_for_storage(value: float) -> float | None:
     return float(f"{value:.{_DIGITS}g}") if math.isfinite(value) else None

@@ -20,16 +20,16 @@ _COPYING_S = 86_400.0
 _CUTS = ("link-loss", "switch-loss")
 
 
-def batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
+def estimate_batched_repairs(scenario: Scenario) -> Iterator[Repairs]:
     """Yield the estimated number of replicas or erasure-coded fragments copied after each fault and drain."""
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     for fault in scenario.faults:
-        names, pieces = _affected(fault, scenario, where, sim)
+        names, pieces = _count_targets_and_pieces(fault, scenario, where, sim)
         times = _times(fault, scenario.duration / SECOND) / (max(1, names) if fault.trigger == "trace" else 1)
-        yield Repairs(*_span(fault, scenario), pieces * times * _copied_ratio(fault, scenario))
+        yield Repairs(*_span(fault, scenario), pieces * times * _estimate_copied_ratio(fault, scenario))
     for operation in scenario.operations:
         if operation.kind != "machine-add":
-            yield Repairs(*_span(operation, scenario), _affected(operation, scenario, where, sim)[1])
+            yield Repairs(*_span(operation, scenario), _count_targets_and_pieces(operation, scenario, where, sim)[1])
 
 
 def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
@@ -40,7 +40,7 @@ def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
     return fault.start / SECOND, min(duration_s, (fault.until or scenario.duration) / SECOND)
 
 
-def _affected(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
+def _count_targets_and_pieces(fault: Any, scenario: Scenario, where: Places, sim: Simulation) -> tuple[int, float]:
     """Return the number of targets of a fault or operation, and how many replicas or fragments they store."""
     target = getattr(fault, "target", None)
     target = target if isinstance(target, Target) else None
@@ -66,7 +66,7 @@ def _times(fault: Any, duration_s: float) -> float:
     return min(log1p(-before) - log1p(-after), 1 + injections(fault, span_s))
 
 
-def _copied_ratio(fault: Any, scenario: Scenario) -> float:
+def _estimate_copied_ratio(fault: Any, scenario: Scenario) -> float:
     """Return the fraction of a fault's occurrences that last long enough to trigger re-replication."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     duration = getattr(fault, "duration", None)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from feitian_sim.experiments.estimate.batched import batched_repairs
+from feitian_sim.experiments.estimate.batched import estimate_batched_repairs
 from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, pilot_run, resident_bytes
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.table.weights import choose_weight
@@ -79,7 +79,9 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     if scenario.is_batched and kept_ratio < 1:
         memory_bytes = batched_bytes(scenario, tables_of_run(scenario))
     else:
-        memory_bytes = before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _kept_bytes(pilot, run_s)
+        memory_bytes = (
+            before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _estimate_fact_bytes(pilot, run_s)
+        )
     return Estimated(
         machines=scenario.cluster.server_count,
         chunks=chunks,
@@ -92,7 +94,11 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
 
 
 def _repairs(loaded: Loaded) -> list[Repairs]:
-    return list(batched_repairs(loaded.scenario)) if loaded.scenario.is_batched else foreseen_repairs(loaded.scenario)
+    return (
+        list(estimate_batched_repairs(loaded.scenario))
+        if loaded.scenario.is_batched
+        else foreseen_repairs(loaded.scenario)
+    )
 
 
 def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tuple[float, float]:
@@ -131,7 +137,7 @@ def _with_less_data(loaded: Loaded, ratio: float, weight: int) -> Loaded:
     return replace(loaded, scenario=scenario.model_copy(update={"pangu": pangu}))
 
 
-def _kept_bytes(pilot: Pilot, run_s: float) -> int:
+def _estimate_fact_bytes(pilot: Pilot, run_s: float) -> int:
     """Estimate the memory used by a run's recorded facts, which grows with the run's CPU time."""
     later_s = max(0.0, run_s - pilot.samples[-1][1])
     return round(max(0, pilot.end_bytes - pilot.built_bytes) + later_s * min(pilot.grown_bytes_per_s, _PER_SECOND_BYTES))

@@ -154,9 +154,9 @@ def import_ceph(
         scheme = redundancy or Replication(3)
         takes = [_create_take(buckets, disks, device_class, scheme, failure_domain)]
         _account_for_rule(takes[0], buckets, disks, redundancy, failure_domain, result)
-        _estimate_down_groups([disks[number] for number in _located(takes, buckets, disks, device_class)], result)
+        _estimate_down_groups([disks[number] for number in _locate_eligible(takes, buckets, disks, device_class)], result)
     # Two hosts of one name would count as too few hosts.
-    _check_places(buckets, _located(takes, buckets, disks, device_class), takes, damage)
+    _check_places(buckets, _locate_eligible(takes, buckets, disks, device_class), takes, damage)
     is_rule_stated = bool(redundancy and failure_domain)
     if (
         _restore_domains(takes, buckets, disks, scheme, result, has_pools=bool(report), is_rule_stated=is_rule_stated)
@@ -164,7 +164,7 @@ def import_ceph(
     ):
         reweights = {number: disk.reweight for number, disk in disks.items() if disk.is_in}
         reported = ReportedMap(report, reported_tree, reweights)
-    located = _located(takes, buckets, disks, device_class)
+    located = _locate_eligible(takes, buckets, disks, device_class)
     if not located:
         raise ScenarioError(f"{paths[0]}: no OSD with a size and a weight is in the rule '{some(map(str, takes))}'")
     _account_for_disks(disks, located, buckets, result)
@@ -303,13 +303,15 @@ def _list_other_disks(
         children = {child for bucket in buckets.values() for child in bucket.children}
         for root in (bucket.name for number, bucket in buckets.items() if number not in children):
             with suppress(ScenarioError):
-                members[root] = {number: disks[number] for number in _located([Take(root, "")], buckets, disks, None)}
+                members[root] = {
+                    number: disks[number] for number in _locate_eligible([Take(root, "")], buckets, disks, None)
+                }
         return list_disks_of_roots(others, members)
     names = {number: bucket.name for number, bucket in buckets.items()}
     for pool in pools:
         with suppress(ScenarioError):
             takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
-            members[pool["pool_name"].text()] = {n: disks[n] for n in _located(takes, buckets, disks, None)}
+            members[pool["pool_name"].text()] = {n: disks[n] for n in _locate_eligible(takes, buckets, disks, None)}
     return list_disks_of_pools(others, members, layout.healed_bytes)
 
 
@@ -319,7 +321,7 @@ def _read_full_ratios(osdmap: Field) -> dict[str, str]:
     for key, name in (("copies", "backfillfull_ratio"), ("writes", "full_ratio")):
         ratio = round(osdmap[name].number(0), 4)
         if ratio > 1:
-            osdmap[name].expected("a ratio of at most 1")
+            osdmap[name].raise_expected("a ratio of at most 1")
         if ratio:
             full_at[key] = f"{100 * ratio:g}%"
     return full_at
@@ -505,12 +507,12 @@ def _documents(paths: Sequence[Path]) -> tuple[Field, Field]:
 
 def _read_osd_id(field: Field, taken: Container[int]) -> int:
     if (number := field.whole()) in taken or number >= 2**31 - 1:
-        field.expected("an id below 2147483647 that no other OSD has")
+        field.raise_expected("an id below 2147483647 that no other OSD has")
     return number
 
 
 def _read_reweight(field: Field) -> float:
-    return field.number(1) if field.number(1) <= 1 else field.expected("a reweight from 0 to 1")
+    return field.number(1) if field.number(1) <= 1 else field.raise_expected("a reweight from 0 to 1")
 
 
 def _check_repeats(nodes: Sequence[Field]) -> None:
@@ -528,7 +530,7 @@ def _check_repeats(nodes: Sequence[Field]) -> None:
         number = read_id(node["id"])
         seen[number] += 1
         if seen[number] > max(1, sum(totals[parent] for parent in parents.get(number, ()))):
-            node["id"].expected("an id that no other node in its bucket has")
+            node["id"].raise_expected("an id that no other node in its bucket has")
 
 
 def _check_places(
@@ -578,9 +580,9 @@ def _from_tree(tree: Field) -> tuple[dict[int, _Bucket], dict[int, Disk]]:
         capacity = node["kb"].number() * 1024 if has_sizes else node["crush_weight"].number() * _TIB
         used = node["kb_used"].number() * 1024 if has_sizes else None
         if used is not None and used > capacity:
-            node["kb_used"].expected(f"at most kb, {capacity / 1024:.0f}")
+            node["kb_used"].raise_expected(f"at most kb, {capacity / 1024:.0f}")
         if node["pgs"].whole(0) > MAX_DISK_GROUPS:
-            node["pgs"].expected(f"at most {MAX_DISK_GROUPS:,} placement groups on an OSD")
+            node["pgs"].raise_expected(f"at most {MAX_DISK_GROUPS:,} placement groups on an OSD")
         weight = node["crush_weight"].number(capacity / _TIB)
         reweight = _read_reweight(node["reweight"])
         is_weightless = weight * UNIT_WEIGHT < 1 and (bool(node["crush_weight"]) or capacity > 0)
@@ -619,7 +621,7 @@ def _from_report(report: Field, reported: ReportedTree, tree: Field) -> tuple[di
         weights |= {number: max(weight, weights.get(number, 0)) for number, weight in items.items()}
     devices = report["crushmap"]["devices"].index_by("id")
     if not report["crushmap"]["devices"]:
-        report["crushmap"]["devices"].expected("a list")
+        report["crushmap"]["devices"].raise_expected("a list")
     metadata = report["osd_metadata"].index_by("id")
     absent = Field(None, report.file)
     disks: dict[int, Disk] = {}
@@ -703,7 +705,7 @@ def _read_sums(report: Field, disks: dict[int, Disk], damage: Damage, result: Im
 def _scale_to_total(disks: Sequence[Disk], total: Field) -> _Sum:
     capacity = total["kb"].number(least=1) * 1024
     if total["kb_used"].number() * 1024 > capacity:
-        total["kb_used"].expected(f"at most kb, {capacity / 1024:.0f}")
+        total["kb_used"].raise_expected(f"at most kb, {capacity / 1024:.0f}")
     # The total has a disk that is down only if the manager has had its statistics since it started.
     up_bytes = sum(disk.capacity for disk in disks if not disk.down)
     all_bytes = sum(disk.capacity for disk in disks)
@@ -756,7 +758,7 @@ def _pool(
     """Choose among the sorted ``pools``, and return its redundancy, its rule, its id, ``min_size`` and usage."""
     listed = report["pool_stats"] or report["pgmap"]["pool_stats"]
     if not listed and wanted is None:
-        listed.expected("a list")
+        listed.raise_expected("a list")
     stats = listed.index_by("poolid")
     names = {number: bucket.name for number, bucket in buckets.items()}
     candidates = pools
@@ -768,7 +770,7 @@ def _pool(
         with nullcontext() if is_chosen else reported.damage.tolerate("This pool is not chosen."):
             reported.require(pool["pool"].whole())
             takes = takes_of(find_rule(report, pool), pool["size"].whole(least=1), names)
-            if device_class is None or _located(takes, buckets, disks, device_class):
+            if device_class is None or _locate_eligible(takes, buckets, disks, device_class):
                 break
     else:
         if device_class is not None:
@@ -806,7 +808,7 @@ def _read_usage(totals: Field) -> Usage:
 def _scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:
     width = pool["size"].whole(least=1)
     if pool["type"].whole() != ERASURE_CODED:
-        return Replication(width) if pool["type"].whole() == 1 and width < 63 else pool["type"].expected("1 or 3")
+        return Replication(width) if pool["type"].whole() == 1 and width < 63 else pool["type"].raise_expected("1 or 3")
     profile = profiles[pool["erasure_code_profile"].text()]
     data = count_data_pieces(pool, profiles)
     plugin = profile["plugin"].text("jerasure")
@@ -851,7 +853,7 @@ def _below(buckets: dict[int, _Bucket], name: str) -> Iterator[tuple[int, Locati
                     real[path[-1]].source.fail(f"there is no bucket with the id {child}")
 
 
-def _located(
+def _locate_eligible(
     takes: Sequence[Take], buckets: dict[int, _Bucket], disks: dict[int, Disk], device_class: str | None
 ) -> dict[int, Location]:
     """Return the location of each disk that the rule can choose, by id."""
@@ -882,7 +884,7 @@ def _create_take(
     """
     children = {child for bucket in buckets.values() for child in bucket.children}
     roots = [bucket.name for number, bucket in buckets.items() if number not in children]
-    located = {root: _located([Take(root, "")], buckets, disks, device_class) for root in roots}
+    located = {root: _locate_eligible([Take(root, "")], buckets, disks, device_class) for root in roots}
     root = max(roots, key=lambda name: sum(disks[number].capacity for number in located[name]), default="default")
     if domain not in (None, "osd", "host") and (locations := located.get(root)):
         kinds = [kind for kind in reversed(type_order(list(locations.values()))) if kind not in ("host", "root")]
@@ -909,7 +911,7 @@ def _account_for_rule(
     rule = f"{name} on distinct {failure_domain or 'host'}s"
     result.opening += describe_assumed_rule(rule, has_redundancy=bool(redundancy), has_domain=bool(failure_domain))
     (result.read if redundancy and failure_domain else result.assumed).append(f"One pool: {name}. Rule: {take}.")
-    classes = sorted({disks[number].device_class for number in _located([take], buckets, disks, None)})
+    classes = sorted({disks[number].device_class for number in _locate_eligible([take], buckets, disks, None)})
     if len(classes) > 1:
         result.opening += (
             f"Like Ceph's default rule, the import takes every device class ({some(classes)}). If your rule takes one "
@@ -931,7 +933,7 @@ def _restore_domains(
 
     Raises ScenarioError if even those are too few.
     """
-    if not _located(takes, buckets, disks, None):
+    if not _locate_eligible(takes, buckets, disks, None):
         return False
     if has_pools:
         remedy = "choose another pool with --pool"

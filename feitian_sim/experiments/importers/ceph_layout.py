@@ -304,7 +304,7 @@ def _check_group_counts(report: Field, pools: Sequence[MappedPool], own: Ints, k
     for device_id, row in (rows.index_by("osd") if isinstance(rows.value, list) else {}).items():
         count = row["num_acting_pg"]
         if device_id in kept and isinstance(count.value, int | float) and count.value > MAX_DISK_GROUPS:
-            count.expected(limit)
+            count.raise_expected(limit)
 
 
 def _fit_counts(pool: MappedPool, excess: Ints, own: Ints, disks: Sequence[Disk], result: Imported) -> MappedPool:

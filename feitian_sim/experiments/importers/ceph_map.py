@@ -74,7 +74,7 @@ def find_rule(report: Field, pool: Field) -> Field:
     # Before Luminous, a pool names a rule set.
     key, number = ("ruleset", pool["crush_ruleset"]) if pool["crush_ruleset"] else ("rule_id", pool["crush_rule"])
     rule = report["crushmap"]["rules"].index_by(key).get(number.whole())
-    return rule or number.expected("the id of a rule in crushmap.rules")
+    return rule or number.raise_expected("the id of a rule in crushmap.rules")
 
 
 class ReportedTree:
@@ -93,7 +93,7 @@ class ReportedTree:
                 bucket_id = read_id(source["id"])
                 with damage.defer(bucket_id):
                     if self.sources.setdefault(bucket_id, source) is not source or not -(1 << 31) <= bucket_id < 0:
-                        source["id"].expected("a negative id that no other bucket has")
+                        source["id"].raise_expected("a negative id that no other bucket has")
         self._records: dict[int, BucketRecord] = {}
         for bucket_id, source in self.sources.items():
             with damage.defer(bucket_id):
@@ -206,7 +206,7 @@ class ReportedMap:
         tries = report["crushmap"]["tunables"]["choose_total_tries"]
         self.total_tries = tries.whole(50, least=1)
         if self.total_tries > MAX_TRIES:
-            tries.expected(f"at most {MAX_TRIES:,}")
+            tries.raise_expected(f"at most {MAX_TRIES:,}")
         #: By the id of a pool, the features for which its groups are not the real ones.
         self.unsupported: dict[int, list[str]] = {}
         #: The pools by their ids, without their bytes.
@@ -221,7 +221,7 @@ class ReportedMap:
                 self._add_pool(pool)
         if sum(record.groups for record in self.pools.values()) > MAX_GROUPS:
             largest = max(self.pools.values(), key=lambda record: record.groups)
-            self.sources[largest.id]["pg_num"].expected(f"at most {MAX_GROUPS:,} in all pools")
+            self.sources[largest.id]["pg_num"].raise_expected(f"at most {MAX_GROUPS:,} in all pools")
 
     def require(self, pool_id: int) -> None:
         """Raise ScenarioError if this pool, or a bucket or OSD that it needs, is damaged."""
@@ -274,7 +274,7 @@ class ReportedMap:
         for row in rows:
             device_id = row["osd"].whole()
             if device_id != _NO_OSD and device_id not in self._osd_ids and row["num_acting_pg"].whole():
-                row["osd"].expected("the id of an OSD in osdmap.osds")
+                row["osd"].raise_expected("the id of an OSD in osdmap.osds")
             if device_id in numbers:
                 excess[numbers[device_id]] = row["num_acting_pg"].whole()
         for pool in pools:
@@ -294,12 +294,12 @@ class ReportedMap:
                 with self.damage.tolerate("This entry is left out."):
                     prefix = entry["pgid"].text().partition(".")[0]
                     if not prefix.isdecimal():
-                        entry["pgid"].expected(_GROUP_EXAMPLE)
+                        entry["pgid"].raise_expected(_GROUP_EXAMPLE)
                     self._entries[key].setdefault(prefix, []).append(entry)
         entries = {}
         for entry in self._entries[key].get(str(pool_id), ()):
             if not (name := _GROUP_NAME.fullmatch(entry["pgid"].text())):
-                entry["pgid"].expected(_GROUP_EXAMPLE)
+                entry["pgid"].raise_expected(_GROUP_EXAMPLE)
             if (group := int(name[1], 16)) < self.sources[pool_id]["pg_num"].whole():
                 entries[group] = entry
         return entries
@@ -308,7 +308,7 @@ class ReportedMap:
         pool_id = pool["pool"].whole()
         try:
             if self.sources.setdefault(pool_id, pool) is not pool:
-                pool["pool"].expected("an id that no other pool has")
+                pool["pool"].raise_expected("an id that no other pool has")
             self.pools[pool_id] = self._read_pool(pool)
         except ScenarioError as error:
             self.errors[pool_id] = error
@@ -352,7 +352,7 @@ class ReportedMap:
                 if _NO_OSD not in pair:
                     with self.damage.tolerate("This upmap is left out, as in Ceph."):
                         if pair[1] not in self._osd_ids:
-                            mapping["to"].expected("the id of an OSD in osdmap.osds")
+                            mapping["to"].raise_expected("the id of an OSD in osdmap.osds")
                         upmaps[group].append(pair)
         return upmaps
 
@@ -362,9 +362,9 @@ class ReportedMap:
         groups = pool["pg_num"].whole(least=1)
         placed_groups = pool["pg_placement_num"].whole(groups, least=1)
         if placed_groups > groups:
-            pool["pg_placement_num"].expected(f"at most pg_num, {groups}")
+            pool["pg_placement_num"].raise_expected(f"at most pg_num, {groups}")
         if not 1 <= pool["size"].whole() <= 64:
-            pool["size"].expected("1 to 64")
+            pool["size"].raise_expected("1 to 64")
         source = find_rule(self._report, pool)
         rule = list(self._read_steps(source, unsupported))
         taken_ids = {item for operation, item, _ in rule if operation == "take"}
@@ -374,7 +374,9 @@ class ReportedMap:
         # Checked before the groups are mapped, which takes time and memory for each.
         max_groups = MAX_DISK_GROUPS * max(1, self._count_devices(taken_ids)) // pool["size"].whole()
         if groups > max_groups:
-            pool["pg_num"].expected(f"at most {max_groups:,}, which is {MAX_DISK_GROUPS:,} placement groups on an OSD")
+            pool["pg_num"].raise_expected(
+                f"at most {max_groups:,}, which is {MAX_DISK_GROUPS:,} placement groups on an OSD"
+            )
         if self._index_by_group("pg_upmap", pool_id):
             unsupported.append("pg_upmap")
         if not pool["flags"].whole(1) & 1:
@@ -415,7 +417,7 @@ class ReportedMap:
             elif (name := operation.removeprefix("set_")) in _TUNABLES and step["num"].whole() != _TUNABLES[name]:
                 unsupported.append(f"the step {operation}")
             elif operation != "noop" and not operation.startswith("set_"):
-                step["op"].expected(f"one of {', '.join(get_args(Operation))}")
+                step["op"].raise_expected(f"one of {', '.join(get_args(Operation))}")
 
     def _read_weight_set(self, pool_id: int, bucket_ids: Set[int], unsupported: list[str]) -> dict[int, list[int]]:
         """Return the weights by bucket. Only damage to those of ``bucket_ids`` raises ScenarioError."""
@@ -425,12 +427,12 @@ class ReportedMap:
             bucket_id = read_id(entry["bucket_id"])
             with nullcontext() if bucket_id in bucket_ids else self.damage.tolerate("These weights are left out."):
                 if bucket_id not in self.buckets:
-                    entry["bucket_id"].expected("the id of a bucket in crushmap.buckets")
+                    entry["bucket_id"].raise_expected("the id of a bucket in crushmap.buckets")
                 positions = entry["weight_set"].items(optional=True)
                 if entry["ids"] or any(position.value != positions[0].value for position in positions):
                     unsupported.append("weights by position")
                 if positions:
                     if len(positions[0].items()) != (item_count := len(self.buckets[bucket_id].items)):
-                        positions[0].expected(f"{item_count} weights, one for each item of the bucket")
+                        positions[0].raise_expected(f"{item_count} weights, one for each item of the bucket")
                     weights[bucket_id] = [round(weight.number() * UNIT_WEIGHT) for weight in positions[0].items()]
         return weights

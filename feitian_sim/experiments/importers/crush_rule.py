@@ -58,7 +58,7 @@ def takes_of(rule: Field, width: int, buckets: Mapping[int, str]) -> list[Take]:
             left = width - sum(take.pieces for take in takes[:-1])
             takes[-1].pieces = min(left, math.prod(count for _, count in takes[-1].choices))
         elif op != "noop" and not op.startswith("set_"):
-            step["op"].expected(f"take, and after it {', '.join(_CHOICES)}, emit or set_*")
+            step["op"].raise_expected(f"take, and after it {', '.join(_CHOICES)}, emit or set_*")
     if (placed := sum(take.pieces for take in takes)) < width:
         rule["steps"].fail(f"the rule places {placed} of the pool's {width} pieces: choose another pool with --pool")
     return [take for take in takes if take.pieces]

@@ -50,7 +50,7 @@ def fit(preset: DiskConfig, runs: Sequence[Measurement]) -> tuple[DiskConfig, li
             stage and stage[0].rates[1] and any(run.is_random and run.depth > 1 and not run.rates[1] for run in runs)
         )
         names = [name for name in names if name not in fitted and not (is_deep and name == "queue_gain")]
-        if names and (names := _determined(disk, names, stage)):
+        if names and (names := _list_determined_parameters(disk, names, stage)):
             disk = _solve(disk, names, stage)
             fitted += names
     reads = [run for run in runs if run.is_random and not run.rates[1] and run.sizes[0] < LARGE_BYTES]
@@ -136,7 +136,7 @@ def _solve(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) 
     return _with(disk, names, min(solutions, key=lambda solution: solution.cost).x)
 
 
-def _determined(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) -> list[str]:
+def _list_determined_parameters(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) -> list[str]:
     """Return the parameters that the runs tell apart, by QR with pivoting. Where only one depth is known, seek wins."""
     best = _solve(disk, names, runs)
     slopes = _slopes(best, names, runs) * [0.5 if name == "queue_gain" else 1 for name in names]
@@ -162,23 +162,23 @@ def simulate(config: DiskConfig, run: Measurement) -> tuple[float, Floats]:
     # The start and end of each request, in order of completion.
     spans: list[tuple[int, int]] = []
 
-    def failed(_: object, reason: str) -> None:
+    def on_failed(_: object, reason: str) -> None:
         raise ScenarioError(f"{run.source}: {run.label} cannot be simulated: {reason}")
 
     def submit(number: int) -> None:
         start_ns, is_write = sim.now, int((number + 1) * write_share) > int(number * write_share)
         size_bytes = blocks * run.sizes[is_write]
 
-        def done(*_: object) -> None:
+        def on_done(*_: object) -> None:
             spans.append((start_ns, sim.now))
             if len(spans) < warm_up + count:
                 submit(len(spans) + depth - 1)
 
         if is_write or is_bulk:
             links: dict[str, Any] = {"disks_write": disk.write_links} if is_write else {"disks_read": disk.read_links}
-            disk.network.transfer(disk.machine, disk.machine, size_bytes, on_done=done, on_fail=failed, **links)
+            disk.network.transfer(disk.machine, disk.machine, size_bytes, on_done=on_done, on_fail=on_failed, **links)
         else:
-            disk.read(size_bytes, owner, done, place=None if run.is_random else (0, number * size_bytes))
+            disk.read(size_bytes, owner, on_done, place=None if run.is_random else (0, number * size_bytes))
 
     for number in range(depth):
         submit(number)

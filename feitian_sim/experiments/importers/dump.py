@@ -71,7 +71,7 @@ class Field:
     def __getitem__(self, key: str) -> Field:
         """Return a member of this object."""
         if self and not isinstance(self.value, dict):
-            self.expected("an object")
+            self.raise_expected("an object")
         value = self.value.get(key) if isinstance(self.value, dict) else None
         return Field(value, self.file, f"{self.name}.{key}" if self.name else key)
 
@@ -80,7 +80,7 @@ class Field:
         if optional and not self:
             return []
         if not isinstance(self.value, list):
-            self.expected("a list")
+            self.raise_expected("a list")
         return [Field(item, self.file, f"{self.name}[{index}]") for index, item in enumerate(self.value)]
 
     def index_by(self, key: str) -> dict[int, Field]:
@@ -94,7 +94,7 @@ class Field:
     def text(self, default: str | None = None) -> str:
         """Return this string."""
         value = self.value if self else default
-        return value if isinstance(value, str) else self.expected("a string")
+        return value if isinstance(value, str) else self.raise_expected("a string")
 
     def number(self, default: float | None = None, *, least: float = 0) -> float:
         """Return this finite number, which may be written as a string and must be at least ``least``."""
@@ -104,15 +104,15 @@ class Field:
         except (ValueError, OverflowError):
             number = math.nan
         if not (least <= number and abs(number) < 2**63):
-            self.expected("a number" if math.isinf(least) else f"a number of at least {least:g}")
+            self.raise_expected("a number" if math.isinf(least) else f"a number of at least {least:g}")
         return number
 
     def whole(self, default: int | None = None, *, least: float = 0) -> int:
         """The same as :meth:`number`, for an integer."""
         number = self.number(default, least=least)
-        return int(number) if number.is_integer() else self.expected("a whole number")
+        return int(number) if number.is_integer() else self.raise_expected("a whole number")
 
-    def expected(self, what: str) -> NoReturn:
+    def raise_expected(self, what: str) -> NoReturn:
         """Raise the error that this field is not ``what``."""
         self.fail(f"expected {what}; " + (f"found {self.value!r:.60}" if self else "the field is missing"))
 

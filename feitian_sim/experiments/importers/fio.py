@@ -86,15 +86,15 @@ def _is_solid_state(run: Measurement) -> bool:
 def _describe(imported: Imported, disk: DiskConfig, fitted: Sequence[str], preset: str) -> dict[str, Any]:
     """Return the disk as scenario data, and record the origin of each parameter in ``imported``."""
 
-    def rounded(value: float) -> str:
+    def format_rounded(value: float) -> str:
         return f"{float(f'{value:.4g}'):f}".rstrip("0").rstrip(".")
 
     seek_ns, gain = round(disk.seek), disk.queue_gain
     values: dict[str, Any] = {
-        "seek": f"{rounded(seek_ns / 1e6)}ms" if seek_ns >= 1e6 else f"{rounded(seek_ns / 1e3)}us",
-        "queue_gain": list(map(list, gain)) if isinstance(gain, tuple) else float(rounded(disk.max_queue_gain)),
+        "seek": f"{format_rounded(seek_ns / 1e6)}ms" if seek_ns >= 1e6 else f"{format_rounded(seek_ns / 1e3)}us",
+        "queue_gain": list(map(list, gain)) if isinstance(gain, tuple) else float(format_rounded(disk.max_queue_gain)),
         "reordering": disk.max_reordering,
-        **{name: f"{rounded(getattr(disk, name) / 8e6)}MB/s" for name in BANDWIDTHS},
+        **{name: f"{format_rounded(getattr(disk, name) / 8e6)}MB/s" for name in BANDWIDTHS},
     }
     for name, value in values.items():
         if name in fitted:

@@ -52,7 +52,7 @@ def read_results(path: Path) -> tuple[list[Measurement], list[str]]:
     """Return the measurements in a file, and the reasons why other jobs are left out. Raises ScenarioError."""
     document = read_json(path, _COMMAND)
     if not document["jobs"].value:
-        document["jobs"].expected(f"a list of jobs, as in the output of {_COMMAND}")
+        document["jobs"].raise_expected(f"a list of jobs, as in the output of {_COMMAND}")
     groups: dict[int, list[_Job]] = {}
     for number, entry in enumerate(document["jobs"].items()):
         if entry["error"].whole(0):
@@ -82,7 +82,7 @@ class _Job:
     def pattern(self) -> str:
         option = self.option("rw", "readwrite")
         pattern = option.text("read" if self.entry["job options"] or self.global_options else None).partition(":")[0]
-        return pattern if pattern in _PATTERNS + _TRIMS else option.expected(f"one of {', '.join(_PATTERNS)}")
+        return pattern if pattern in _PATTERNS + _TRIMS else option.raise_expected(f"one of {', '.join(_PATTERNS)}")
 
     @property
     def is_direct(self) -> bool:
@@ -117,7 +117,7 @@ def _latency_s(result: Field) -> float:
     for name, per_s in (("lat_ns", 1e9), ("lat", 1e6), ("clat_ns", 1e9), ("clat", 1e6)):
         if result[name] and result[name]["mean"].number():
             return result[name]["mean"].number(least=1e-3) / per_s
-    return result["lat_ns"]["mean"].expected("a latency above 0")
+    return result["lat_ns"]["mean"].raise_expected("a latency above 0")
 
 
 def _read_percentiles(result: Field) -> tuple[tuple[float, float], ...]:
@@ -129,7 +129,7 @@ def _read_percentiles(result: Field) -> tuple[tuple[float, float], ...]:
             ranks = [rank for rank in table.value if re.fullmatch(r"\d\d?(\.\d*)?", rank) and table[rank].number()]
             points = sorted({float(rank): table[rank].number() / per_s + submission_s for rank in ranks}.items())
             if any(low[1] > high[1] for low, high in pairwise(points)):
-                table.expected("latencies that rise with the percentile")
+                table.raise_expected("latencies that rise with the percentile")
             return tuple(points)
     return ()
 
@@ -146,7 +146,7 @@ def _measurement(source: str, jobs: list[_Job]) -> Measurement:
                 outstanding += iops * _latency_s(result)
     first = jobs[0]
     if not any(rates):
-        first.entry["write" if first.pattern.endswith("write") else "read"]["iops"].expected("a number above 0")
+        first.entry["write" if first.pattern.endswith("write") else "read"]["iops"].raise_expected("a number above 0")
     # With group_reporting one entry stands for all copies of a job; without it, each copy has its own.
     copies = first.option("numjobs").whole(1, least=1) if len(jobs) == 1 else 1
     depth = copies * sum(job.option("iodepth").whole(1, least=1) for job in jobs)

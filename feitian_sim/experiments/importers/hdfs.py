@@ -70,7 +70,7 @@ class _Block:
 
     def bytes(self, key: str) -> int:
         found = re.fullmatch(r"(\d{1,19})(?: ?\(.*\))?", self[key].text() if self[key] else "")
-        return int(found[1]) if found else self[key].expected("a number of bytes")
+        return int(found[1]) if found else self[key].raise_expected("a number of bytes")
 
     @property
     def name(self) -> str:
@@ -101,7 +101,7 @@ class _Block:
     def state(self) -> str:
         state = self["Decommission Status"]
         if state.value not in _STATES:
-            state.expected(f"one of {', '.join(_STATES)}")
+            state.raise_expected(f"one of {', '.join(_STATES)}")
         if state.value != "Normal":
             return state.text().lower()
         return "dead" if self.section == "dead" or not self.bytes("Configured Capacity") else ""
@@ -440,7 +440,7 @@ def _blocks(path: Path) -> list[_Block]:
         raise ScenarioError(f"{path}: Live datanodes: the section is missing; run the report as the HDFS superuser")
     for block in blocks[1:]:
         if not block["Last contact"]:
-            block["Last contact"].expected("this line in a complete report")
+            block["Last contact"].raise_expected("this line in a complete report")
     counts = [(f"{name} datanodes", n, sum(block.section == name for block in blocks)) for name, n in announced.items()]
     for name, expected, found in [*counts, ("datanodes available", total or 0, len(blocks) - 1)]:
         if found < expected:

@@ -18,7 +18,7 @@ from ruamel.yaml.comments import CommentedMap, CommentedSeq
 
 from feitian_sim.experiments.importers.present import PresentState, describe_fill
 from feitian_sim.experiments.results.confinement import make_folder, text_file
-from feitian_sim.experiments.results.store import wrapping_os_errors
+from feitian_sim.experiments.results.store import wrap_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.pangu.crush.map_file import MapFile
 
@@ -63,7 +63,7 @@ class Imported:
         for heading, entries in (("Read", self.read), ("Assumed", assumed), ("Ignored", self.ignored)):
             lines.append(f"{heading}:" if entries else f"{heading}: nothing")
             for entry in entries:
-                lines += _wrapped(entry, "  - ", "    ")
+                lines += _wrap(entry, "  - ", "    ")
         return lines
 
     def format_opening(self, command: Sequence[str]) -> list[str]:
@@ -71,14 +71,14 @@ class Imported:
 
         ``command`` has the words of the command that imports these files, without options.
         """
-        lines = [line for sentence in self.opening for line in _wrapped(sentence)]
+        lines = [line for sentence in self.opening for line in _wrap(sentence)]
         if self.present is None:
             return lines
         if lines:
             lines.append("")
         lines.append(_printable(self.present.headline))
         for detail in self.present.details:
-            lines += _wrapped(detail, "  ", "    ")
+            lines += _wrap(detail, "  ", "    ")
         if self.present.other_disks:
             lines += ["", "Other disks, which this import does not cover:"]
         for disks in self.present.other_disks:
@@ -100,11 +100,11 @@ class Imported:
 
     def format_shared_replicas(self) -> list[str]:
         """Return why there are no verdicts on losses, as printable lines."""
-        return _wrapped(self.shared_replicas, "  ", "  ")
+        return _wrap(self.shared_replicas, "  ", "  ")
 
     def format_warnings(self) -> list[str]:
         """Return each warning as one printable line."""
-        return [" ".join(_wrapped(warning)) for warning in self.warnings]
+        return [" ".join(_wrap(warning)) for warning in self.warnings]
 
     def files(self, name: str) -> dict[str, str]:
         """Return the contents by file name: any machine list and map, then the scenario ``name``."""
@@ -113,7 +113,7 @@ class Imported:
             listed = f"{Path(name).stem}.machines.csv"
             machine_list = {"file": listed}
             if self.coverage:
-                machine_list["description"] = " ".join(_wrapped(self.coverage))
+                machine_list["description"] = " ".join(_wrap(self.coverage))
             scenario = scenario | {"cluster": {"machine_list": machine_list} | scenario.get("cluster", {})}
             rows = io.StringIO()
             writer = csv.DictWriter(rows, list(self.machines[0]), lineterminator="\n")
@@ -126,12 +126,12 @@ class Imported:
             placement = scenario["pangu"]["placement"] | {"map": map_name}
             scenario = scenario | {"pangu": scenario["pangu"] | {"placement": placement}}
         text = io.StringIO()
-        header = [*_wrapped(self.title), *_wrapped(" ".join(self.opening)), "", *self.account()]
+        header = [*_wrap(self.title), *_wrap(" ".join(self.opening)), "", *self.account()]
         text.writelines(f"# {line}".rstrip() + "\n" for line in header)
         yaml = YAML()
         yaml.width = 120
         yaml.indent(mapping=2, sequence=4, offset=2)
-        yaml.dump(self._commented(scenario, ()), text)
+        yaml.dump(self._convert_to_commented(scenario, ()), text)
         text.writelines(f"# {line}\n" if line else "\n" for line in self.footer.splitlines())
         return files | {name: text.getvalue()}
 
@@ -147,7 +147,7 @@ class Imported:
                 raise EnvironmentFailure(f"{target} is a folder: choose another file with -o")
             if os.path.lexists(target) and not force:
                 raise EnvironmentFailure(f"{target} exists already: choose another file with -o, or give --force")
-        with wrapping_os_errors(path.parent), ExitStack() as stack:
+        with wrap_os_errors(path.parent), ExitStack() as stack:
             make_folder(path.parent)
             for target in paths:
                 file = stack.enter_context(text_file(path.parent, target.name))
@@ -155,25 +155,25 @@ class Imported:
                 file.flush()
         return paths
 
-    def _commented(self, value: Any, path: tuple[str, ...]) -> Any:
+    def _convert_to_commented(self, value: Any, path: tuple[str, ...]) -> Any:
         if isinstance(value, list):
-            items = CommentedSeq(self._commented(item, (*path, "[]")) for item in value)
+            items = CommentedSeq(self._convert_to_commented(item, (*path, "[]")) for item in value)
             if all(isinstance(item, int | float) for item in value):
                 items.fa.set_flow_style()
             return items
         if not isinstance(value, dict):
             return value
-        mapping = CommentedMap({key: self._commented(item, (*path, key)) for key, item in value.items()})
+        mapping = CommentedMap({key: self._convert_to_commented(item, (*path, key)) for key, item in value.items()})
         comments = {key: text for key in value if (text := self.comments.get(".".join((*path, key))))}
         for key, text in comments.items():
-            mapping.yaml_set_comment_before_after_key(key, before="\n".join(_wrapped(text)), indent=2 * len(path))
+            mapping.yaml_set_comment_before_after_key(key, before="\n".join(_wrap(text)), indent=2 * len(path))
         is_commented = any(key.startswith(".".join((*path, ""))) for key in self.comments)
         if len(path) > 1 and not is_commented and len(str(value)) < _MAX_INLINE:
             mapping.fa.set_flow_style()
         return mapping
 
 
-def _wrapped(text: str, first: str = "", following: str = "") -> list[str]:
+def _wrap(text: str, first: str = "", following: str = "") -> list[str]:
     return textwrap.wrap(_printable(text), 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False)
 
 

@@ -44,8 +44,8 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
         document = read_json(path, "`kubectl get nodes -o json`")
         for node in [document] if document["kind"].value == "Node" else document["items"].items():
             if node["kind"].text("Node") != "Node":
-                node["kind"].expected("Node")
-            states.setdefault("" if all_nodes else _unused_reason(node), []).append(node)
+                node["kind"].raise_expected("Node")
+            states.setdefault("" if all_nodes else _explain_unused(node), []).append(node)
     nodes = states.pop("", [])
     if not nodes:
         raise ScenarioError(f"{paths[0]}: items: no node accepts pods" + ("; give --all-nodes" if states else ""))
@@ -112,7 +112,7 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
     return result
 
 
-def _unused_reason(node: Field) -> str:
+def _explain_unused(node: Field) -> str:
     if node["spec"]["unschedulable"].value is True:
         return "unschedulable"
     for taint in node["spec"]["taints"].items(optional=True):
@@ -128,14 +128,14 @@ def _label(node: Field, keys: Sequence[str]) -> str:
 def _quantity(field: Field) -> float:
     found = _QUANTITY.fullmatch(str(field.value))
     if not found or found[2] not in _FACTORS or (value := Decimal(found[1]) * _FACTORS[found[2]]) >= 2**63:
-        field.expected("a quantity such as 8, 7910m or 32Gi")
+        field.raise_expected("a quantity such as 8, 7910m or 32Gi")
     return float(value)
 
 
 def _resource(node: Field, kind: str, key: str) -> float:
     """Return cores or bytes; ``allocatable`` defaults to ``capacity``, as in the API."""
     field = node["status"][kind][key] or node["status"]["capacity"][key]
-    return _quantity(field) or (0 if kind == "allocatable" else field.expected("more than 0"))
+    return _quantity(field) or (0 if kind == "allocatable" else field.raise_expected("more than 0"))
 
 
 def _gpus(node: Field) -> int:

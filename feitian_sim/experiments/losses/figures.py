@@ -70,7 +70,7 @@ LOSS_METRICS = tuple(figure.name for figure in OF_LOSSES)
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Estimate]:
     """Return the nines and the lost bytes by name. If no loss is possible, the nines are infinite."""
     lost = (losses.size_bytes * (YEAR_S / horizon_s)).capped(data_bytes)
-    nines = falling(lost, lambda size: max(0.0, -math.log10(size / data_bytes)))
+    nines = apply_decreasing(lost, lambda size: max(0.0, -math.log10(size / data_bytes)))
     return {"durability.nines": nines, "durability.lost_bytes": lost}
 
 
@@ -79,7 +79,7 @@ def any_loss(hazard: Estimate) -> Estimate:
     return Estimate(-math.expm1(-hazard.value), -math.expm1(-hazard.low), -math.expm1(-hazard.high), hazard.effective)
 
 
-def falling(amount: Estimate, function: Callable[[float], float]) -> Estimate:
+def apply_decreasing(amount: Estimate, function: Callable[[float], float]) -> Estimate:
     """Apply a decreasing function to an estimate and its confidence bounds, mapping zero to infinity."""
     value, low, high = (function(point) if point else math.inf for point in (amount.value, amount.high, amount.low))
     return Estimate(value, low, high, amount.effective)

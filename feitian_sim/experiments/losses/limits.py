@@ -13,7 +13,7 @@ from feitian_sim.pangu.metrics.bottleneck import metric_id
 from feitian_sim.pangu.recovery.repair_limits import LIMITS, compute_shares
 
 
-def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
+def find_binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
     """Return the longest wait of repair, averaged over simulations; None if copies ran for longer.
 
     ``durations_s`` has one row per simulation, with the time of repair that counted for each of ``LIMITS``.

@@ -55,14 +55,14 @@ class CallRecording:
 
     def subscribe(self, facts: FactBus) -> None:
         """Subscribe to the facts of a simulation before anything is built."""
-        facts.subscribe(CallMade, self._made)
-        facts.subscribe(CallArrived, self._arrived)
-        facts.subscribe(CallAnswered, self._answered)
-        facts.subscribe(CallEnded, self._ended)
+        facts.subscribe(CallMade, self._on_call_made)
+        facts.subscribe(CallArrived, self._on_call_arrived)
+        facts.subscribe(CallAnswered, self._on_call_answered)
+        facts.subscribe(CallEnded, self._on_call_ended)
         facts.subscribe(ProcessStarted, self._process_started)
         facts.subscribe(ProcessEnded, self._process_ended)
 
-    def _made(self, time_ns: int, fact: CallMade) -> None:
+    def _on_call_made(self, time_ns: int, fact: CallMade) -> None:
         if not self._from_ns <= time_ns <= self._to_ns:
             return
         if len(self.calls) < self._maximum:
@@ -71,17 +71,17 @@ class CallRecording:
             self.left_out += 1
             self.full_at_s = min(self.full_at_s, time_ns / SECOND)
 
-    def _arrived(self, time_ns: int, fact: CallArrived) -> None:
+    def _on_call_arrived(self, time_ns: int, fact: CallArrived) -> None:
         call = self.calls.get(fact.number)
         if call is not None and call.server is None:
             call.server = Stay(fact.machine, fact.process, time_ns)
 
-    def _answered(self, time_ns: int, fact: CallAnswered) -> None:
+    def _on_call_answered(self, time_ns: int, fact: CallAnswered) -> None:
         call = self.calls.get(fact.number)
         if call is not None and call.server is not None:
             call.server.end(time_ns, fact.error)
 
-    def _ended(self, time_ns: int, fact: CallEnded) -> None:
+    def _on_call_ended(self, time_ns: int, fact: CallEnded) -> None:
         if fact.number in self.calls:
             self.calls[fact.number].caller.end(time_ns, fact.error)
 

@@ -88,7 +88,7 @@ def all_lines(hops: Sequence[Hop]) -> list[Line]:
     return [_line(hop) for hop in hops]
 
 
-def folded_lines(hops: Sequence[Hop]) -> list[Line]:
+def format_chain(hops: Sequence[Hop]) -> list[Line]:
     """Format a causal chain as lines, collapsing consecutive short steps into summary lines."""
     whole_ns = hops[0].step.time_ns - hops[-1].step.time_ns
     longest = sorted((hop.took_ns for hop in hops), reverse=True)
@@ -105,7 +105,7 @@ def folded_lines(hops: Sequence[Hop]) -> list[Line]:
     lines: list[Line] = []
     for shown, places in groupby(range(len(hops)), key=is_shown):
         chosen = [hops[place] for place in places]
-        lines += map(_line, chosen) if shown else _counted(chosen)
+        lines += map(_line, chosen) if shown else _summarize_short_steps(chosen)
     return list(_without_repetition(lines))
 
 
@@ -117,7 +117,7 @@ def _without_repetition(lines: Sequence[Line]) -> Iterator[Line]:
         yield replace(same[0], took_s=took_s, count=count)
 
 
-def _counted(hops: Sequence[Hop]) -> list[Line]:
+def _summarize_short_steps(hops: Sequence[Hop]) -> list[Line]:
     """Summarize consecutive short steps in one line, or in none if they have no messages or transfers."""
     names = Counter(hop.step.label[1] for hop in hops if hop.step.label[0] == MESSAGE)
     moved = sum(hop.step.label[0] == TRANSFER for hop in hops)

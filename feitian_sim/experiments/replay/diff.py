@@ -12,7 +12,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.replay.divergence import Divergence, FactDivergence, Window, first_fact, located, window_of
+from feitian_sim.experiments.replay.divergence import (
+    Divergence,
+    FactDivergence,
+    Window,
+    first_fact,
+    locate_divergence,
+    window_of,
+)
 from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.reader import Results
@@ -80,7 +87,7 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
         if window is None:
             continue
         read = tuple(_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True))
-        divergence = located(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
+        divergence = locate_divergence(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
         fact = first_fact(stored[0].facts, stored[1].facts)
         return Diff(sides[0].name, directories, len(pairs), number, divergence, fact, tuple(_remarks(sides)))
     return Diff(sides[0].name, directories, len(pairs), None, None, None, tuple(_remarks(sides)))

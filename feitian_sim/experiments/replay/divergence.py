@@ -106,7 +106,7 @@ def window_of(first: Sequence[Checkpoint], second: Sequence[Checkpoint]) -> Wind
     return Window(before, min(first[-1].number, second[-1].number) + 1)
 
 
-def located(
+def locate_divergence(
     window: Window,
     lines: tuple[Iterable[EventLine], Iterable[EventLine]],
     facts: tuple[Iterable[FactLine], Iterable[FactLine]],

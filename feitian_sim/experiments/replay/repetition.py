@@ -9,13 +9,13 @@ from typing import NamedTuple
 
 from pydantic import BaseModel
 
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.reader import BASE, Results
-from feitian_sim.experiments.results.stored_scenario import load_stored, recorded_dirs
+from feitian_sim.experiments.results.stored_scenario import load_stored, read_input_dirs
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.run_folder import read_record, run_folder
 from feitian_sim.experiments.runs.single_run import run_once
-from feitian_sim.experiments.studies.study import Point, stored_points
+from feitian_sim.experiments.studies.study import Point, read_points
 from feitian_sim.kernel import SECOND, EnvironmentFailure, FactBus
 from feitian_sim.kernel.measures.shortfall import SAMPLE_REFINED
 from feitian_sim.scenario import Loaded
@@ -42,12 +42,12 @@ class FinishedRun(NamedTuple):
 
 def settings_of(results: Results) -> dict[Point, tuple[str, ...]]:
     """Return the settings that turn the resolved scenario into that of each point."""
-    points = stored_points(results.manifest) if results.manifest.get("axes") else [Point(())]
+    points = read_points(results.manifest) if results.manifest.get("axes") else [Point(())]
     resolved = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
     return {point: tuple(resolved.get(point, point.overrides)) for point in points}
 
 
-def made(results: Results) -> list[FinishedRun]:
+def list_finished_runs(results: Results) -> list[FinishedRun]:
     """The finished runs, in order."""
     runs = results.directory / "runs"
     if not results.manifest.get("axes"):
@@ -65,7 +65,7 @@ def made(results: Results) -> list[FinishedRun]:
             settings[point],
             number,
             digest,
-            run_folder(confined(runs, point.folder), number),
+            run_folder(join_inside(runs, point.folder), number),
             tuple(map("=".join, point.values)),
         )
         for (point, number), digest in zip(finished, results.digests, strict=False)
@@ -86,7 +86,7 @@ def reload_scenario(results: Results, overrides: tuple[str, ...] = ()) -> Loaded
 def reload_scenarios(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
     """Like :func:`reload_scenario`, but for several sweep points; one error reports the problems of all points."""
     path = results.directory / "scenario.resolved.yaml"
-    return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
+    return load_stored(path, points, results.seed, read_input_dirs(results.manifest), results.manifest.get("inputs", ()))
 
 
 class Repetition(NamedTuple):

@@ -20,16 +20,16 @@ from typing import Any, NamedTuple, TypeVar
 
 from feitian_sim.experiments.kinds import kind_of, read_request
 from feitian_sim.experiments.replay.repetition import reload_scenarios, settings_of
-from feitian_sim.experiments.results.confinement import confined, list_files
+from feitian_sim.experiments.results.confinement import join_inside, list_files
 from feitian_sim.experiments.results.event_files import StoredEvents
 from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, file_hash, file_hashes, versions
 from feitian_sim.experiments.results.ownership import is_presentation, is_run_result, read_cost
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.executors import InProcessEngine
 from feitian_sim.experiments.runs.progress import Listener
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.runs.same_code import source_hash
-from feitian_sim.experiments.runs.task import Job, Task, isolated
+from feitian_sim.experiments.runs.task import Job, Task, isolate
 from feitian_sim.experiments.studies.request import StudyRequest, read_plan_entry
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.reuse import StudyIdentity
@@ -82,7 +82,7 @@ class Verification:
         return all(run.same for run in self.runs) and not self.changed_files
 
 
-@isolated()
+@isolate()
 @replaying()
 def verify(directory: str | Path, listener: Listener | None = None) -> Verification:
     """Repeat the study of a results folder in this process, and compare it with the stored results.
@@ -135,7 +135,7 @@ class _ReplayEngine(InProcessEngine):
     def __init__(self, stored: Results, output: Path) -> None:
         self._stored = stored
         self._output = output
-        self._remaining = set(finished_runs(stored.directory / "runs"))
+        self._remaining = set(list_run_folders(stored.directory / "runs"))
 
     def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         folders = {number: self._locate_stored(task) for number, task in tasks.items()}
@@ -148,7 +148,7 @@ class _ReplayEngine(InProcessEngine):
 
     def _locate_stored(self, task: Job[Any]) -> Path:
         _working_folder, *names = task.folder.relative_to(self._output).parts
-        return confined(self._stored.directory, *names)
+        return join_inside(self._stored.directory, *names)
 
 
 def _with_stored_trace(task: Job[Any], folder: Path) -> Job[Any]:
@@ -178,12 +178,12 @@ def _find_damaged_files(results: Results) -> Iterator[str]:
     """Yield the files that do not have the size and the hash that the manifest, or their task, records."""
     folder = results.directory
     recorded = list(results.manifest.get("files", {}).items())
-    for task in finished_runs(folder / "runs"):
+    for task in list_run_folders(folder / "runs"):
         prefix = task.relative_to(folder).as_posix()
         recorded += [(f"{prefix}/{name}", entry) for name, entry in read_cost(task).get("files", {}).items()]
     actual = file_hashes(folder)
     for name, entry in recorded:
-        confined(folder, name)
+        join_inside(folder, name)
         # Figures may be drawn again at any time, in another style or format.
         if not is_presentation(name) and actual.get(name) != entry:
             yield name

@@ -12,8 +12,8 @@ from typing import Any, Literal
 
 import numpy as np
 
-from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, format_text, hops_of
-from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, made, reload_scenario
+from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, format_chain, format_text, hops_of
+from feitian_sim.experiments.replay.repetition import FinishedRun, check_repeated, list_finished_runs, reload_scenario
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RecordedFact
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
@@ -61,7 +61,7 @@ class Why:
 
     def lines(self, *, unfolded: bool = False) -> list[Line]:
         """Return the causal chain as lines, with short steps collapsed unless ``unfolded`` is set."""
-        return all_lines(self.hops) if unfolded else folded_lines(self.hops)
+        return all_lines(self.hops) if unfolded else format_chain(self.hops)
 
     def document(self, *, unfolded: bool = False) -> dict[str, Any]:
         """Return the fact and its causal chain as a JSON-serializable dict."""
@@ -85,7 +85,7 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
     Raises ScenarioError if the run has no such item, and EnvironmentFailure if the run cannot be repeated.
     """
     results = Results(directory)
-    stored_run = chosen(results, run)
+    stored_run = choose_run(results, run)
     lookup = FactLookup(stored_run.folder)
     if requested == "fact":
         reported = lookup.fact(name)
@@ -102,7 +102,7 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
     fields = done.facts.row(*reported)
     step = causes.fact_steps[reported.kind][reported.row]
     now_ns = causes.times[step]
-    started_ns = _started_ns(fields, now_ns)
+    started_ns = _read_start_ns(fields, now_ns)
     chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
     if reported.kind == Unfinished.kind:
         # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
@@ -124,12 +124,12 @@ def why(directory: str | Path, requested: Subject, name: str, run: int = 0, list
 
 def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
     """Example options of ``feitian why`` for one run, each with a description."""
-    return FactLookup(chosen(Results(directory), run).folder).examples()
+    return FactLookup(choose_run(Results(directory), run).folder).examples()
 
 
-def chosen(results: Results, run: int) -> FinishedRun:
+def choose_run(results: Results, run: int) -> FinishedRun:
     """Return the finished run at index ``run``, counted over all variants. Raises ScenarioError."""
-    runs = made(results)
+    runs = list_finished_runs(results)
     if not runs:
         raise EnvironmentFailure(f"{results.directory} holds no finished run")
     if run >= len(runs):
@@ -137,7 +137,7 @@ def chosen(results: Results, run: int) -> FinishedRun:
     return runs[run]
 
 
-def _started_ns(fields: dict[str, Any], now_ns: int) -> int | None:
+def _read_start_ns(fields: dict[str, Any], now_ns: int) -> int | None:
     """Start time of the operation whose end the fact reports, or None."""
     if "start_ns" in fields:
         return int(fields["start_ns"])

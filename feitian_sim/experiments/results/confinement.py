@@ -1,10 +1,10 @@
 """Path confinement: the only module of ``experiments``, ``report`` and ``cli`` that writes or deletes files.
 
 A results folder may come from someone else, so neither its entries nor the names in its files are trusted.
-:func:`confined` decides whether a path is inside a folder, and every other function here calls it. The ``root`` that the
+:func:`join_inside` decides whether a path is inside a folder, and every other function here calls it. The ``root`` that the
 functions take is the user's choice and may be, or lead through, a symbolic link; nothing below it may.
 
-A reader calls :func:`check_tree` once when it opens a folder, and :func:`confined` for each name that it takes from a
+A reader calls :func:`check_tree` once when it opens a folder, and :func:`join_inside` for each name that it takes from a
 file. A file is never written in place, so a hard link cannot carry a write out of the folder. A process that modifies
 the folder while a command runs is outside this boundary.
 """
@@ -23,7 +23,7 @@ from typing import BinaryIO, TextIO
 from feitian_sim.kernel import EnvironmentFailure
 
 
-def confined(root: Path, *names: str) -> Path:
+def join_inside(root: Path, *names: str) -> Path:
     """Join ``names`` onto ``root``, and verify that the resulting path stays inside ``root``.
 
     The path need not exist. Each name is a relative path with ``/`` as its separator. Raises EnvironmentFailure for a
@@ -55,14 +55,14 @@ def confined(root: Path, *names: str) -> Path:
 
 
 def child(root: Path, name: str) -> Path:
-    """Like :func:`confined`, but ``name`` must be a direct child of ``root``."""
+    """Like :func:`join_inside`, but ``name`` must be a direct child of ``root``."""
     if "/" in name:
         raise EnvironmentFailure(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
-    return confined(root, name)
+    return join_inside(root, name)
 
 
 def check_tree(root: Path) -> Path:
-    """Apply :func:`confined` to everything under ``root``, and return ``root``. Raises EnvironmentFailure.
+    """Apply :func:`join_inside` to everything under ``root``, and return ``root``. Raises EnvironmentFailure.
 
     Entries that another process removes meanwhile are skipped, as is a ``root`` that is not a folder.
     """
@@ -77,7 +77,7 @@ def check_tree(root: Path) -> Path:
             continue
         except OSError as error:
             raise EnvironmentFailure(f"{folder} cannot be read: {error.strerror}") from None
-        pending += [confined(folder, name) for name in sorted(names)]
+        pending += [join_inside(folder, name) for name in sorted(names)]
     return root
 
 
@@ -95,7 +95,7 @@ def list_files(root: Path) -> list[str]:
 
 def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
     """Create a folder with its parents, and return its path. Raises EnvironmentFailure or OSError."""
-    path = confined(root, *names)
+    path = join_inside(root, *names)
     path.mkdir(parents=True, exist_ok=exist_ok)
     return path
 
@@ -103,7 +103,7 @@ def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
 @contextmanager
 def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
     """Open a temporary file that replaces ``root/name`` on success. Raises EnvironmentFailure or OSError."""
-    path = confined(root, name)
+    path = join_inside(root, name)
     partial = child(path.parent, f".{path.name}.partial")
     try:
         partial.unlink(missing_ok=True)
@@ -138,7 +138,7 @@ def write_files(root: Path, contents: Mapping[str, bytes]) -> None:
 
 @contextmanager
 def output_file(path: Path) -> Iterator[BinaryIO]:
-    """Open an export file for writing: the user's ``-o`` path, or a default from :func:`confined`.
+    """Open an export file for writing: the user's ``-o`` path, or a default from :func:`join_inside`.
 
     The user may name a symbolic link, a pipe or a device. Raises EnvironmentFailure.
     """
@@ -158,8 +158,8 @@ def link(source: Path, target: Path, name: str) -> bool:
 
     It becomes a hard link, or a copy where the file system has none. Raises EnvironmentFailure or OSError.
     """
-    path = confined(source, name)
-    if confined(target, name).exists() or any((target / parent).is_file() for parent in Path(name).parents):
+    path = join_inside(source, name)
+    if join_inside(target, name).exists() or any((target / parent).is_file() for parent in Path(name).parents):
         return False
     make_folder(target, *Path(name).parent.parts)
     try:
@@ -172,7 +172,7 @@ def link(source: Path, target: Path, name: str) -> bool:
 
 def move(root: Path, source: str, target: str) -> None:
     """Rename a file or folder under ``root``. Raises EnvironmentFailure or OSError."""
-    confined(root, source).rename(confined(root, target))
+    join_inside(root, source).rename(join_inside(root, target))
 
 
 def remove(root: Path, name: str) -> None:
@@ -180,7 +180,7 @@ def remove(root: Path, name: str) -> None:
 
     Symbolic links in the folder are removed, not followed.
     """
-    path = confined(root, name)
+    path = join_inside(root, name)
     if path.is_dir():
         shutil.rmtree(path, ignore_errors=True)
     else:
@@ -192,7 +192,7 @@ def remove_files(root: Path, names: Iterable[str]) -> None:
     """Remove files, and the folders below ``root`` that this leaves empty. Raises EnvironmentFailure."""
     for name in names:
         with suppress(OSError):
-            confined(root, name).unlink()
+            join_inside(root, name).unlink()
             for parent in Path(name).parents[:-1]:
                 (root / parent).rmdir()
 

@@ -109,7 +109,7 @@ class StoredEvents:
         import pyarrow.parquet as pq
 
         wanted = [("number", ">=", first), ("number", "<", end)]
-        with _rejecting(self.folder / LINES) as path:
+        with _reject_unreadable(self.folder / LINES) as path:
             rows = pq.read_table(path, filters=wanted).to_pydict()
         texts = zip(*(rows[field] for field in EventName._fields), strict=True)
         return [
@@ -121,13 +121,13 @@ class StoredEvents:
 def _columns(path: Path) -> dict[str, list[Any]]:
     import pyarrow.parquet as pq
 
-    with _rejecting(path):
+    with _reject_unreadable(path):
         found: dict[str, list[Any]] = pq.read_table(path).to_pydict()
     return found
 
 
 @contextmanager
-def _rejecting(path: Path) -> Iterator[Path]:
+def _reject_unreadable(path: Path) -> Iterator[Path]:
     import pyarrow as pa
 
     try:

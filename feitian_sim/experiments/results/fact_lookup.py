@@ -65,7 +65,7 @@ class FactLookup:
         load, _, row = name.rpartition(":")
         loads = self.requests()
         named = [entry for entry in loads if entry.load == load] if load else loads
-        if not loads and (binned := self.binned()):
+        if not loads and (binned := self.list_binned_kinds()):
             raise ScenarioError(
                 f"request {name} cannot be traced: the batched model records latency histograms "
                 f"({binned[0]}{BIN_SUFFIX}), not single requests. Run a smaller scenario with `pangu.model: explicit`"
@@ -95,7 +95,7 @@ class FactLookup:
         """The kinds of facts that end single requests."""
         return [kind for kind, names in self._kinds.items() if has_requests(kind, names)]
 
-    def binned(self) -> list[str]:
+    def list_binned_kinds(self) -> list[str]:
         """The kinds of requests of which the run recorded only histograms."""
         return binned_kinds(self._kinds)
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.results.confinement import confined, folders_with, list_files, remove_files
+from feitian_sim.experiments.results.confinement import folders_with, join_inside, list_files, remove_files
 from feitian_sim.experiments.results.manifest import MANIFEST, PLAN, describe_file, file_hash
 
 #: The console of run 0.
@@ -71,7 +71,7 @@ def list_own_files(folder: Path) -> list[str]:
     return [
         name
         for name in list_files(folder)
-        if _UNHASHED.fullmatch(name) or (name in hashes and hashes[name] == file_hash(confined(folder, name)))
+        if _UNHASHED.fullmatch(name) or (name in hashes and hashes[name] == file_hash(join_inside(folder, name)))
     ]
 
 
@@ -82,4 +82,4 @@ def list_user_files(folder: Path) -> list[str]:
 
 def discard_results(root: Path, name: str) -> None:
     """Delete the results folder ``root/name``, except for the files that a user added or edited."""
-    remove_files(root, [f"{name}/{file}" for file in list_own_files(confined(root, name))])
+    remove_files(root, [f"{name}/{file}" for file in list_own_files(join_inside(root, name))])

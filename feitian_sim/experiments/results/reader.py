@@ -16,10 +16,10 @@ from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.manifest import file_hash
 from feitian_sim.experiments.results.store import locate
-from feitian_sim.experiments.results.summary import measured
+from feitian_sim.experiments.results.summary import read_measured_value
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.diagnostic import (
     Diagnostic,
@@ -109,7 +109,7 @@ class StudyFolder:
         root = self.directory.absolute()
         labels = self.manifest.get("variants", {})
         tasks = {
-            confined(root, name): label for name, label in labels.items() if not name.startswith(f"runs/{BASELINE}/")
+            join_inside(root, name): label for name, label in labels.items() if not name.startswith(f"runs/{BASELINE}/")
         }
         return {run.parent: label for task, label in tasks.items() for run in sorted(task.glob("**/facts"))}
 
@@ -130,7 +130,7 @@ class StudyFolder:
             raise KeyError(f"no fact of kind {kind!r} happened{suggestion(kind, self.kinds)}")
         frames, is_single = [], self.is_single
         for folder, variant in self._variants.items():
-            if (path := confined(folder, "facts", f"{kind}.parquet")).is_file():
+            if (path := join_inside(folder, "facts", f"{kind}.parquet")).is_file():
                 self._check_hash(path)
                 keys = {} if is_single else {"variant": variant}
                 frames.append(pd.DataFrame({**keys, "run": int(folder.name.removeprefix("run=")), **read_columns(path)}))
@@ -142,7 +142,7 @@ class StudyFolder:
         import pandas as pd
 
         self._files.check_folder()
-        if not (path := confined(self.directory.absolute(), SEGMENTS_FILE)).is_file():
+        if not (path := join_inside(self.directory.absolute(), SEGMENTS_FILE)).is_file():
             return pd.DataFrame(columns=list(SEGMENT_COLUMNS))
         self._check_hash(path)
         texts = ("variant", "load", "in_force", "lower_bounds")
@@ -157,7 +157,7 @@ class StudyFolder:
         self._files.check_folder()
         for name in self.manifest.get("files", {}):
             if Path(name).parent.name == "facts":
-                if not (path := confined(self.directory.absolute(), name)).is_file():
+                if not (path := join_inside(self.directory.absolute(), name)).is_file():
                     raise EnvironmentFailure(f"{path} is missing: `feitian resume` simulates that run again")
                 self._check_hash(path)
         runs = {folder: variant for folder, variant in self._variants.items() if (folder / "summary.json").is_file()}
@@ -206,7 +206,11 @@ class Results(StudyFolder):
     @cached_property
     def metrics(self) -> dict[str, float]:
         """Every metric by name: its mean over the runs. A lower bound is an ``AtLeast``."""
-        return {row["name"]: value for row in self.document.get("metrics", ()) if (value := measured(row)) is not None}
+        return {
+            row["name"]: value
+            for row in self.document.get("metrics", ())
+            if (value := read_measured_value(row)) is not None
+        }
 
     @cached_property
     def intervals(self) -> dict[str, tuple[float, float]]:
@@ -250,7 +254,7 @@ class Results(StudyFolder):
 
         def read(kind: str) -> Mapping[str, Any]:
             self._files.check_folder()
-            path = confined(folder, "facts", f"{kind}.parquet")
+            path = join_inside(folder, "facts", f"{kind}.parquet")
             return open_columns(path, self._files.check_folder) if path.is_file() else {}
 
         return Tables(read, duration_s=about["duration_s"], warmup_s=about["warmup_s"])

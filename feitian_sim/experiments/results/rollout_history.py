@@ -157,7 +157,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
                 gate_s=gate.get("time_s"),
                 verdict=gate.get("verdict", "waits" if gate else ""),
                 found=gate.get("reason", gate.get("found", "")),
-                **machines.reached(row, following),
+                **machines.count_upgraded(row, following),
             )
         )
     return tuple(found)
@@ -183,7 +183,7 @@ class _Machines:
         changes += [(row["time_s"], row["machine"], False) for row in fact_rows(tables, "dayu.node_back")]
         self._offline = sorted(changes)
 
-    def reached(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
+    def count_upgraded(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
         """Count the machines of ``batch`` that were upgraded or offline when the ``following`` batch started."""
         role, version, installed_s, until_s = batch["role"], batch["version"], batch["time_s"], following["time_s"]
         offline = {machine: is_offline for time_s, machine, is_offline in self._offline if time_s <= until_s}
@@ -209,7 +209,7 @@ class _Machines:
         }
 
 
-def reached(batches: Sequence[BatchHistory]) -> str:
+def format_upgraded_count(batches: Sequence[BatchHistory]) -> str:
     """Format how many machines of ``batches`` got their version, such as ``50 of 60, 10 offline``."""
     machines, got = sum(len(batch.machines) for batch in batches), sum(batch.installed for batch in batches)
     offline = sum(batch.offline for batch in batches)

@@ -21,8 +21,8 @@ from pathlib import Path
 from feitian_sim.experiments.results.confinement import (
     check_tree,
     child,
-    confined,
     folders_with,
+    join_inside,
     link,
     list_files,
     make_folder,
@@ -129,7 +129,7 @@ class StagedFolder:
             return
         displaced = []
         for name in list_user_files(earlier):
-            current = confined(self.path, name)
+            current = join_inside(self.path, name)
             if current.is_file() and file_hash(current) == file_hash(earlier / name):
                 continue
             is_misleading = is_run_result(name) or (is_presentation(name) and not has_same_results)
@@ -145,7 +145,7 @@ class StagedFolder:
 
     def commit(self, *, has_same_results: bool = False) -> Path:
         """Move the complete folder into place. ``has_same_results``: whether ``final`` has these results already."""
-        with wrapping_os_errors(self.final), deferred():
+        with wrap_os_errors(self.final), deferred():
             self._preserve(self.final, has_same_results=has_same_results)
             self._preserve(self.interrupted)
             _move_whole(self._root, self.path.name, self.final.name, self._replaced.name)
@@ -155,7 +155,7 @@ class StagedFolder:
 
     def keep_interrupted(self) -> None:
         """Move the finished runs to ``<folder>.interrupted``, which cannot be mistaken for a complete result."""
-        with wrapping_os_errors(self.interrupted), deferred():
+        with wrap_os_errors(self.interrupted), deferred():
             self._preserve(self.interrupted)
             remove(self._root, self.interrupted.name)
             move(self._root, self.path.name, self.interrupted.name)
@@ -169,7 +169,7 @@ def _list_run_files(folder: Path) -> list[str]:
 
 
 @contextmanager
-def staged_folder(
+def stage_folder(
     root: Path,
     folder_name: str,
     is_reusable: Callable[[Path], bool] = lambda _: True,
@@ -182,12 +182,12 @@ def staged_folder(
     """
     root = root.absolute()
     folder = StagedFolder(child(root, folder_name))
-    with wrapping_os_errors(folder.final):
+    with wrap_os_errors(folder.final):
         probe(root)
         lock = FolderLock(root / f".{folder_name}.lock")
         lock.acquire(folder.final)
     try:
-        with wrapping_os_errors(folder.final):
+        with wrap_os_errors(folder.final):
             folder.start(is_reusable, sources or {})
         try:
             yield folder
@@ -214,7 +214,7 @@ def probe(root: Path) -> None:
 
 
 @contextmanager
-def wrapping_os_errors(folder: Path) -> Iterator[None]:
+def wrap_os_errors(folder: Path) -> Iterator[None]:
     """Turn errors of the file system while ``folder`` is written into EnvironmentFailure with a clear message."""
     try:
         yield
@@ -254,7 +254,7 @@ def is_results_folder(path: Path) -> bool:
     return (path / MANIFEST).is_file()
 
 
-def _flushed_tables(path: Path) -> str:
+def _describe_flushed_tables(path: Path) -> str:
     """Return a note on the tables of unfinished runs of the results folder ``path``, or of one inside it; or ""."""
     staged = (path, path.parent / f".{path.name}.partial", *sorted(path.glob(".*.partial")))
     runs = [run for folder in staged for run in folders_with(folder / "runs", "facts")]
@@ -276,11 +276,13 @@ def locate(path: Path) -> Path:
     if is_results_folder(path):
         return check_format(check_tree(path))
     if not path.is_dir():
-        raise EnvironmentFailure(f"{path}: there is no such results folder{_flushed_tables(path)}")
+        raise EnvironmentFailure(f"{path}: there is no such results folder{_describe_flushed_tables(path)}")
     inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
         return check_format(check_tree(child(path, inside[0].name)))
     if not inside:
-        raise EnvironmentFailure(f"{path} is not a results folder: it has no manifest.json{_flushed_tables(path)}")
+        raise EnvironmentFailure(
+            f"{path} is not a results folder: it has no manifest.json{_describe_flushed_tables(path)}"
+        )
     names = ", ".join(entry.name for entry in inside[:8])
     raise EnvironmentFailure(f"{path} has {len(inside)} results folders: name one of them: {names}")

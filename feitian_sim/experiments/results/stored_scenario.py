@@ -75,6 +75,6 @@ def _only_in_recorded(
                 yield Problem(Position(str(path)), message)
 
 
-def recorded_dirs(manifest: Mapping[str, Any]) -> list[Path]:
+def read_input_dirs(manifest: Mapping[str, Any]) -> list[Path]:
     """The folders in which the original run searched for its input files, according to its manifest."""
     return [Path(folder) for folder in (manifest["base_dir"], *manifest.get("data_dirs", ()))]

@@ -79,7 +79,7 @@ class Summary:
         }
 
 
-def evaluated(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
+def evaluate_expectations(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
     """Evaluate each of the scenario's expectations on every run."""
     return tuple(_verdict(expectation, records) for expectation in expectations)
 
@@ -164,7 +164,7 @@ def metric_row(estimate: Estimate) -> dict[str, Any]:
     }
 
 
-def measured(row: Mapping[str, Any]) -> float | None:
+def read_measured_value(row: Mapping[str, Any]) -> float | None:
     """Read the value from a metric's JSON row, as an ``AtLeast`` if it is a lower bound."""
     value: float | None = row["value"]
     return value if value is None or not row["at_least"] else AtLeast(value)
@@ -190,7 +190,10 @@ def read_verdict(row: Mapping[str, Any]) -> Verdict:
     """Read an expectation's verdict from its :func:`expectation_row`."""
     names = ("text", "metric", "unit", "runs_held", "runs_failed", "runs")
     return Verdict(
-        held=row["ok"], found=measured(row), withheld=row.get("withheld", ""), **{name: row[name] for name in names}
+        held=row["ok"],
+        found=read_measured_value(row),
+        withheld=row.get("withheld", ""),
+        **{name: row[name] for name in names},
     )
 
 

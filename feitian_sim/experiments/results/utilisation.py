@@ -9,7 +9,7 @@ from pathlib import Path
 
 from pydantic import TypeAdapter
 
-from feitian_sim.experiments.results.confinement import confined, write_file
+from feitian_sim.experiments.results.confinement import join_inside, write_file
 from feitian_sim.experiments.results.usage import Activity
 
 _FILE = "utilisation.json"
@@ -47,5 +47,5 @@ def write_utilisation(run_folder: Path, utilisation: RunUtilisation) -> None:
 
 def read_utilisation(run_folder: Path) -> RunUtilisation:
     """Return what a run has stored, which may be nothing. Raises ValueError for a damaged file."""
-    path = confined(run_folder, _FILE)
+    path = join_inside(run_folder, _FILE)
     return TypeAdapter(RunUtilisation).validate_json(path.read_bytes()) if path.is_file() else RunUtilisation()

@@ -29,7 +29,7 @@ from feitian_sim.experiments.results.rollout_history import (
     open_gate,
     rollouts_of,
 )
-from feitian_sim.experiments.results.store import probe, wrapping_os_errors
+from feitian_sim.experiments.results.store import probe, wrap_os_errors
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution, Render, StudyResult
@@ -149,14 +149,14 @@ def apply(
     """
     loaded = source.load()
     folder = _folder(source, loaded)
-    with _locked(folder):
+    with _lock_folder(folder):
         kept = _read(folder) if (folder / _STATE_FILE).exists() else None
         if seen is not None and (kept is None or kept.digest != seen):
             raise EnvironmentFailure(
                 f"{folder} has changed since you saw it, and your answer was not used: check its status again"
             )
         if kept is None or not (kept.is_steered or (kept.is_paused and answers)):
-            kept = _started(loaded, request)
+            kept = _create_state(loaded, request)
         elif kept.gate is None and answers:
             _check_same(folder, kept, loaded)
             kept, answers = _with_command(source, kept, answers[0]), answers[1:]
@@ -177,7 +177,7 @@ def resume_or_start(source: Source, render: Render | None, listener: Listener | 
     return apply(source, (), render, listener, request=True)
 
 
-def offered_answers(kept: RolloutState) -> dict[Answer, str]:
+def list_answers(kept: RolloutState) -> dict[Answer, str]:
     """Return the operator's current choices, each mapped to why it is blocked, or to "" if it is allowed."""
     last = kept.last_accepted
     if last is None:
@@ -210,7 +210,7 @@ def roll_back(source: Source, render: Render | None, listener: Listener | None) 
     folder, kept = (found := load_rollout(source)).folder, found.kept
     if source.file.is_dir():
         raise EnvironmentFailure(f"{source.file} is a folder: name the scenario's file, which is run again")
-    with _locked(folder):
+    with _lock_folder(folder):
         if kept.gate is not None:
             kept = _with_answers(kept, ["rollback"])
         else:
@@ -222,7 +222,7 @@ def _folder(source: Source, loaded: Loaded) -> Path:
     return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
 
 
-def _started(loaded: Loaded, request: bool) -> RolloutState:
+def _create_state(loaded: Loaded, request: bool) -> RolloutState:
     """The initial state of a new rollout."""
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
@@ -330,8 +330,8 @@ def _with_command(source: Source, kept: RolloutState, answer: Answer) -> Rollout
 
 
 @contextmanager
-def _locked(folder: Path) -> Iterator[None]:
-    with wrapping_os_errors(folder):
+def _lock_folder(folder: Path) -> Iterator[None]:
+    with wrap_os_errors(folder):
         probe(folder)
         lock = FolderLock(folder / ".lock")
         lock.acquire(folder)
@@ -357,7 +357,7 @@ def _read(folder: Path) -> RolloutState:
 
 
 def _write(folder: Path, kept: RolloutState) -> None:
-    with wrapping_os_errors(folder):
+    with wrap_os_errors(folder):
         write_file(folder, _STATE_FILE, kept.model_dump_json(indent=2) + "\n")
 
 
@@ -378,9 +378,9 @@ def _differences(then: Any, now: Any, path: tuple[str | int, ...]) -> Iterator[s
         for key in dict.fromkeys((*then, *now)):
             yield from _differences(then.get(key), now.get(key), (*path, key))
     elif then != now:
-        yield f"{dotted(path)} was {_shown(then)} and is {_shown(now)}"
+        yield f"{dotted(path)} was {_format_value(then)} and is {_format_value(now)}"
 
 
-def _shown(value: Any) -> str:
+def _format_value(value: Any) -> str:
     text = "absent" if value is None else str(value)
     return text if len(text) <= 60 else f"{text[:60]}..."

@@ -30,7 +30,7 @@ from typing import Any, Protocol, TypeVar
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.progress import ACTIVITY, print_note
-from feitian_sim.experiments.runs.same_code import inherited, source_hash
+from feitian_sim.experiments.runs.same_code import pass_modules_to_children, source_hash
 from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason, other_code, run_task_on_worker
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.jit.compiled import report_compilation, set_compilation_listener
@@ -250,7 +250,7 @@ class DaskEngine:
                 done = wait_for_any(running)
                 for future in sorted(done, key=lambda finished: running[finished]):
                     number = running.pop(future)
-                    yield number, _seen_here(tasks[number], _of_same_code(future))
+                    yield number, _require_visible_folder(tasks[number], _of_same_code(future))
         finally:
             for future in running:
                 future.cancel()
@@ -293,7 +293,7 @@ def one_process(worker_modules: Sequence[str] = ()) -> ProcessPoolExecutor:
     """
     context = _Context()
     context.set_forkserver_preload([*worker_modules, *_WORKER_MODULES])
-    with inherited():
+    with pass_modules_to_children():
         forkserver.ensure_running()
     _, sender = _open_report_pipe()
     arguments = sender, gc.get_threshold()
@@ -386,7 +386,7 @@ def _of_same_code(future: Future[_R | str]) -> _R | str:
         return failure_reason(error)
 
 
-def _seen_here(task: Job[_R], outcome: _R | str) -> _R | str:
+def _require_visible_folder(task: Job[_R], outcome: _R | str) -> _R | str:
     if isinstance(outcome, str) or task.folder.is_dir():
         return outcome
     return f"{task.folder} was written by the worker but is not visible here: choose a shared folder with -o DIR"

@@ -67,7 +67,7 @@ class Activity:
         return "; ".join(filter(None, (self.part, self.step)))
 
     @contextmanager
-    def doing(self, part: str) -> Iterator[None]:
+    def show_part(self, part: str) -> Iterator[None]:
         """Name the current part of the step while the block runs."""
         outer_part = self.part
         self.part = part

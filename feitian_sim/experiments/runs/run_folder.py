@@ -19,8 +19,8 @@ from typing import Any
 
 from feitian_sim.experiments.results.confinement import (
     child,
-    confined,
     folders_with,
+    join_inside,
     make_folder,
     move,
     remove,
@@ -47,7 +47,7 @@ def run_folder(folder: Path, number: int) -> Path:
 
 
 @contextmanager
-def staged_run(final: Path) -> Iterator[Path]:
+def stage_run(final: Path) -> Iterator[Path]:
     """Name the hidden folder to which the task of the folder ``final`` writes; it is removed unless it was moved."""
     # With the time, since a killed process with the same id may have left its folder behind.
     path = child(final.parent, f"{_UNFINISHED}{final.name.removeprefix('run=')}-{os.getpid()}-{time_ns():x}")
@@ -58,7 +58,7 @@ def staged_run(final: Path) -> Iterator[Path]:
 
 
 def write_run(path: Path, final: Path, done: Done) -> None:
-    """Complete the folder ``path`` from :func:`staged_run`, and rename it to ``final``."""
+    """Complete the folder ``path`` from :func:`stage_run`, and rename it to ``final``."""
     make_folder(path.parent, path.name)
     record = done.record
     write_facts(path, done.facts)
@@ -94,11 +94,11 @@ def _describe_shortfall(shortfall: Shortfall) -> dict[str, str]:
 
 def write_facts(path: Path, facts: FactTables) -> None:
     """Write the tables of facts into the folder of a run."""
-    facts.write_parquet(confined(path, "facts"))
+    facts.write_parquet(join_inside(path, "facts"))
 
 
 def publish(path: Path, final: Path, digest: str, cost: Mapping[str, Any]) -> None:
-    """Write ``DONE`` into the folder ``path`` from :func:`staged_run`, and rename the folder to ``final``."""
+    """Write ``DONE`` into the folder ``path`` from :func:`stage_run`, and rename the folder to ``final``."""
     write_file(path, "DONE", f"{digest}\n{json.dumps({**cost, 'files': file_hashes(path, 'DONE')})}\n")
     try:
         move(path.parent, path.name, final.name)
@@ -127,16 +127,16 @@ def _write_answers(path: Path, tables: Tables) -> None:
         write_file(path, name, text)
 
 
-def finished_runs(folder: Path) -> list[Path]:
+def list_run_folders(folder: Path) -> list[Path]:
     """Folders of the finished runs under ``folder``, in order; other processes may write or move runs meanwhile."""
     return [path for path in folders_with(folder, "DONE") if not path.name.startswith(_UNFINISHED)]
 
 
-def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
+def open_stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
     """The facts in the folder of a run; each column is read when it is needed."""
 
     def read(kind: str) -> Mapping[str, Column]:
-        path = confined(folder, "facts", f"{kind}.parquet")
+        path = join_inside(folder, "facts", f"{kind}.parquet")
         return open_columns(path) if path.is_file() else {}
 
     return Tables(read, duration_s=duration_s, warmup_s=warmup_s)

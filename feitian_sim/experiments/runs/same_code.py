@@ -24,15 +24,15 @@ def environment(path: Sequence[str] | None = None) -> dict[str, str]:
 
     ``path`` defaults to ``sys.path``.
     """
-    return {**os.environ, "PYTHONPATH": os.pathsep.join(_found_first(path)), "PYTHONSAFEPATH": "1"}
+    return {**os.environ, "PYTHONPATH": os.pathsep.join(_put_package_first(path)), "PYTHONSAFEPATH": "1"}
 
 
 @contextmanager
-def inherited() -> Iterator[None]:
+def pass_modules_to_children() -> Iterator[None]:
     """Set the environment inside the block so that child processes import the same modules as this process."""
     variables, path = dict(os.environ), list(sys.path)
     os.environ.update(environment())
-    sys.path[:] = _found_first()
+    sys.path[:] = _put_package_first()
     try:
         yield
     finally:
@@ -44,7 +44,7 @@ def inherited() -> Iterator[None]:
                 del os.environ[name]
 
 
-def _found_first(path: Sequence[str] | None = None) -> list[str]:
+def _put_package_first(path: Sequence[str] | None = None) -> list[str]:
     """Return the module search path, ordered so that this copy of the package is found before any other."""
     entries = [entry or os.getcwd() for entry in (sys.path if path is None else path)]
     holders = [at for at, entry in enumerate(entries) if Path(entry, _PACKAGE.name, "__init__.py").is_file()]

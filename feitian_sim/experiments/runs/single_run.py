@@ -22,10 +22,10 @@ from feitian_sim.experiments.answer.loads import (
     name_withheld_cells,
     withhold_copy_times,
 )
-from feitian_sim.experiments.results.confinement import confined, remove
+from feitian_sim.experiments.results.confinement import join_inside, remove
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.signals import raise_if_requested
-from feitian_sim.experiments.results.store import wrapping_os_errors
+from feitian_sim.experiments.results.store import wrap_os_errors
 from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
 from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
 from feitian_sim.kernel.facts import FactBus
@@ -105,12 +105,12 @@ def run_once(
         if staged is not None:
             # The facts of an earlier attempt.
             remove(staged, "facts")
-            cast("FactTables", platform.facts).store_in(confined(staged, "facts"), partial(wrapping_os_errors, staged))
+            cast("FactTables", platform.facts).store_in(join_inside(staged, "facts"), partial(wrap_os_errors, staged))
         platform.sim.probes.append(notify)
 
     # Around both, since the collector would search all that was built between the two.
     with less_collection():
-        with ACTIVITY.doing("setting up the cluster and its data"):
+        with ACTIVITY.show_part("setting up the cluster and its data"):
             platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
         try:
             with tracking_run(lambda: platform.sim.now / max(1, loaded.scenario.duration)):

@@ -14,7 +14,7 @@ import numpy as np
 from feitian_sim.experiments.answer.loads import list_table_workloads
 from feitian_sim.experiments.answer.requests import create_request_finder
 from feitian_sim.experiments.results.reader import SEGMENTS_FILE, StudyFolder
-from feitian_sim.experiments.runs.run_folder import read_record, stored_tables
+from feitian_sim.experiments.runs.run_folder import open_stored_tables, read_record
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.metric import Column, Floats
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -77,7 +77,7 @@ def find_workload_requests(run_folder: Path, cuts_s: Sequence[float] = ()) -> It
     if not workloads and (run_folder / SEGMENTS_FILE).is_file():
         raise EnvironmentFailure(f"{run_folder} is from an older version of feitian: run the scenario again")
     duration_s = json.loads((run_folder / "summary.json").read_bytes())["duration_s"]
-    tables = stored_tables(run_folder, duration_s, record.warmup_s)
+    tables = open_stored_tables(run_folder, duration_s, record.warmup_s)
     find_requests = create_request_finder(run_folder, tables, SUBSYSTEMS, cuts_s)
     measured = list_workloads(record.metrics)
     for workload in workloads:

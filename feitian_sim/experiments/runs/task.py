@@ -19,10 +19,10 @@ from feitian_sim.checking.invariant import ASSERTION, InvariantViolated
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.experiments.results.event_files import StoredEvents, recorder_for
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.store import wrapping_os_errors
+from feitian_sim.experiments.results.store import wrap_os_errors
 from feitian_sim.experiments.results.utilisation import write_utilisation
 from feitian_sim.experiments.runs.progress import ACTIVITY, ProgressReporter
-from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, staged_run, write_run
+from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, stage_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.segments import list_segment_rows, write_segments
 from feitian_sim.experiments.runs.single_run import run_once
@@ -88,7 +88,7 @@ def _load_uncached(spec: ScenarioSpec) -> Loaded:
 
 
 @contextmanager
-def isolated() -> Iterator[None]:
+def isolate() -> Iterator[None]:
     """Keep a study, or a task on a shared worker, apart from the other threads and later studies of this process."""
     with exclusive(), unloading_user_modules() as plugin_files:
         try:
@@ -119,7 +119,7 @@ class Job(Protocol[_R_co]):
     def layout_key(self) -> str:
         """Tasks with the same key start from one layout, which a process builds once. Empty if the task has its own."""
 
-    def stored(self) -> _R_co | None:
+    def read_stored(self) -> _R_co | None:
         """Return the stored result; None if it is missing or damaged."""
 
     def execute(self) -> _R_co | str:
@@ -150,7 +150,7 @@ class Task:
     loaded: Loaded | None = None
     progress: tuple[ProgressReporter, int] | None = None
 
-    def stored(self) -> RunRecord | None:
+    def read_stored(self) -> RunRecord | None:
         """See :class:`Job`."""
         trace = StoredEvents(self.folder)
         has_events = {"": True, "checkpoints": trace.exists, "lines": trace.has_lines}[self.events]
@@ -164,7 +164,7 @@ class Task:
 def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; see :meth:`Job.execute`."""
     try:
-        with trusting(task.spec.trust), staged_run(task.folder) as staged:
+        with trusting(task.spec.trust), stage_run(task.folder) as staged:
             loaded = _load_uncached(task.spec) if task.records_reads else task.loaded or load_spec(task.spec)
             if task.layout_key and not task.records_reads:
                 loaded = replace(loaded, reuses_layout=True)
@@ -187,7 +187,7 @@ def run_task(task: Task) -> Outcome:
                 loaded = replace(loaded, preset_keys=dict(task.preset_keys) | loaded.preset_keys)
             utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
             segments = list_segment_rows(done)
-            with wrapping_os_errors(task.folder), deferred():
+            with wrap_os_errors(task.folder), deferred():
                 write_utilisation(make_folder(staged.parent, staged.name), utilisation)
                 write_segments(staged, segments)
                 if reads is not None:
@@ -245,14 +245,14 @@ class DocumentTask:
     notify: Callable[[str], None] | None = None
     layout_key: str = field(default="", kw_only=True)
 
-    def stored(self) -> dict[str, Any] | None:
+    def read_stored(self) -> dict[str, Any] | None:
         """See :class:`Job`."""
         return json.loads((self.folder / self.file_name).read_bytes()) if is_intact(self.folder) else None
 
     def execute(self) -> dict[str, Any] | str:
         """See :class:`Job`."""
         started_s = process_time()
-        with trusting(self.spec.trust), staged_run(self.folder) as staged, wrapping_os_errors(self.folder):
+        with trusting(self.spec.trust), stage_run(self.folder) as staged, wrap_os_errors(self.folder):
             try:
                 notify = self.notify or partial(_relay, self.variant)
                 document = self.compute(load_spec(self.spec), make_folder(staged), notify)
@@ -277,7 +277,7 @@ def run_task_on_worker(code: str, task: Job[_R_co], later_tasks: int) -> _R_co |
     """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
     if source_hash() != code:
         raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
-    with isolated():
+    with isolate():
         return execute_task(task, later_tasks)
 
 

@@ -13,7 +13,7 @@ from hashlib import blake2b
 from typing import ClassVar
 
 from feitian_sim.experiments.answer.goals import check_workload, goal_of, part_of
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run_folder import run_folder
@@ -288,7 +288,7 @@ class _Simulator:
 
     def _create_tasks(self, point: Point, probe: Probe, loaded: Loaded, runs: int) -> list[Task]:
         spec = ScenarioSpec.of(loaded)
-        folder = confined(self._context.folder, "runs", "changed", spec.run_hash)
+        folder = join_inside(self._context.folder, "runs", "changed", spec.run_hash)
         if loaded is self._study.variants[point]:
             folder = self._study.folder_of(self._context.folder, point)
         label = _prefix(point, ", ".join(f"{key} {SIDES[factor]}" for key, factor in probe))

@@ -178,7 +178,7 @@ def read_plan_entry(folder: Path, key: str) -> Any:
         return None
 
 
-def stored_request(folder: Path, plan: Mapping[str, Any], params: StudyKind, *, use_original: bool) -> StudyRequest:
+def restore_request(folder: Path, plan: Mapping[str, Any], params: StudyKind, *, use_original: bool) -> StudyRequest:
     """Return the request that ``plan`` describes, on the folder's copy of the scenario. Call within ``replaying()``.
 
     With ``use_original`` and ``Trust.ALL``, the user's scenario file is taken if it exists. Raises EnvironmentFailure

@@ -13,12 +13,12 @@ from typing import ClassVar, Literal
 
 from feitian_sim.experiments.answer.answer import TIMELINE_FILE, Answer, answer_of, store_answer
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.confinement import confined, remove
+from feitian_sim.experiments.results.confinement import join_inside, remove
 from feitian_sim.experiments.results.manifest import RunRecord, total_digest
 from feitian_sim.experiments.results.reader import BASELINE
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import ProgressReporter
-from feitian_sim.experiments.runs.run_folder import run_folder, stored_tables
+from feitian_sim.experiments.runs.run_folder import open_stored_tables, run_folder
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
@@ -79,7 +79,7 @@ class Run(StudyKind):
     def _tasks(self, study: Study, context: Context) -> list[Task]:
         tasks = [replace(task, events=self.events, is_standalone=True) for task in study.tasks(context.folder)]
         if study.base.scenario.baseline:
-            folder = run_folder(confined(context.folder, "runs", BASELINE), 0)
+            folder = run_folder(join_inside(context.folder, "runs", BASELINE), 0)
             tasks.append(replace(tasks[0], folder=folder, variant=BASELINE, events="", without_faults=True))
         if not context.is_in_process:
             return tasks
@@ -105,7 +105,7 @@ def _write_results(
         digest=total_digest([record.digest for record in records]),
         metrics=summaries.estimates(records, summaries.units_of(metrics)),
         # Expectations are about complete runs.
-        verdicts=() if violation else summaries.evaluated(loaded.expectations, records),
+        verdicts=() if violation else summaries.evaluate_expectations(loaded.expectations, records),
         violation=f"{violation[0]}{where}" if violation else "",
     )
     duration_s = loaded.scenario.duration / SECOND
@@ -113,7 +113,7 @@ def _write_results(
         duration_s = json.loads((first / "summary.json").read_bytes())["duration_s"]
     values = {estimate.name: estimate.value for estimate in summary.metrics if not estimate.is_idle}
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
-    answer = answer_of(loaded, first, stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
+    answer = answer_of(loaded, first, open_stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
     answer = replace(answer, violated_run=number)
     document = summary.document(summaries.definitions_of(metrics)) | {"answer": store_answer(answer, context.folder)}
     summaries.write_csv(context.folder / "summary.csv", records, summaries.units_of(metrics))

@@ -27,14 +27,14 @@ from feitian_sim.experiments.results.manifest import (
 )
 from feitian_sim.experiments.results.ownership import is_presentation, list_own_files, read_task_files
 from feitian_sim.experiments.results.reader import StudyFolder
-from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
+from feitian_sim.experiments.results.store import StagedFolder, stage_folder, wrap_os_errors
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.executors import DaskEngine, Engine, LocalEngine, engine_of
 from feitian_sim.experiments.runs.progress import ACTIVITY, Step
-from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
+from feitian_sim.experiments.runs.run_folder import is_intact, list_run_folders, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.segments import join_segments
-from feitian_sim.experiments.runs.task import Job, PluginReason, Task, isolated
+from feitian_sim.experiments.runs.task import Job, PluginReason, Task, isolate
 from feitian_sim.experiments.studies.axis_checks import (
     warn_of_fixed_axes,
     warn_of_replaced_overrides,
@@ -54,7 +54,7 @@ from feitian_sim.scenario.resolved import resolved_overrides
 _RESOLVED = "scenario.resolved.yaml"
 
 
-@isolated()
+@isolate()
 def run_study(request: StudyRequest, execution: Execution | None = None, stored: Path | None = None) -> StudyResult[Any]:
     """Run a study, or the part of it that is missing, and return its result.
 
@@ -94,7 +94,7 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
 
     name = identity.study if stored is None else StagedFolder.final_name(stored)
     sources = read_source_files(study)
-    with staged_folder(execution.output, name, is_reusable, sources) as folder:
+    with stage_folder(execution.output, name, is_reusable, sources) as folder:
         runner = _Runner(request, study, folder, execution, identity, sources)
         try:
             return runner.run()
@@ -154,7 +154,7 @@ class _Runner:
     def run(self) -> StudyResult[Any]:
         """Execute the steps, write the results, and move the folder into place."""
         folder, outcomes = self._folder, None
-        with wrapping_os_errors(folder.final), closing(self._execution.engine):
+        with wrap_os_errors(folder.final), closing(self._execution.engine):
             write_files(folder.path, self._sources)
             self._write_plan()
             steps = self._kind.steps(self._study, self._context)
@@ -241,7 +241,7 @@ class _Runner:
                     remove(root, name)
                     for file in list_files(other / name):
                         link(other, root, f"{name}/{file}")
-        return task.stored()
+        return task.read_stored()
 
     @cached_property
     def _sharing_folders(self) -> list[Path]:
@@ -275,9 +275,9 @@ class _Runner:
         remove_unfinished(folder.path)
         status = "failed" if result.violation else "incomplete" if result.failures else "finished"
         self._write_manifest(result, status)
-        with _deferred(errors):
+        with _defer_errors(errors):
             self._execution.on_result(folder.path)
-        with _deferred(errors):
+        with _defer_errors(errors):
             if self._execution.render is not None:
                 self._figures = self._execution.render(folder.path)
         if self._has_same_results(result):
@@ -297,7 +297,7 @@ class _Runner:
         folder = self._folder
         with suppress(OSError):
             remove_unfinished(folder.path)
-            runs = [run for run in finished_runs(folder.path) if run.name.startswith("run=")]
+            runs = [run for run in list_run_folders(folder.path) if run.name.startswith("run=")]
             if runs:
                 error.add_note(f"{counted(len(runs), 'finished run')} can be found in {folder.path}")
             else:
@@ -306,7 +306,7 @@ class _Runner:
     def keep(self, error: BaseException) -> None:
         """Move the finished tasks to a folder that is marked as interrupted, and say so in a note on ``error``."""
         folder, study = self._folder, self._study
-        if not (finished := len(finished_runs(folder.path))):
+        if not (finished := len(list_run_folders(folder.path))):
             if isinstance(error, KeyboardInterrupt | EnvironmentFailure):
                 error.add_note("no run was finished, nothing was kept")
             return
@@ -316,7 +316,7 @@ class _Runner:
         with suppress(OSError):
             remove_unfinished(folder.path)
             remove_files(folder.path, filter(self._is_written_last, list_files(folder.path)))
-            runs = (run for point in study.points for run in finished_runs(study.folder_of(folder.path, point)))
+            runs = (run for point in study.points for run in list_run_folders(study.folder_of(folder.path, point)))
             records = tuple(filter(None, map(read_record, runs)))
             self._write_manifest(StudyResult(study, {}, "", None, records=records), "interrupted")
         with suppress(EnvironmentFailure):
@@ -424,7 +424,7 @@ def _digest_in(folder: Path) -> str:
 
 
 @contextmanager
-def _deferred(errors: list[Exception]) -> Iterator[None]:
+def _defer_errors(errors: list[Exception]) -> Iterator[None]:
     """Collect errors of the presentation, such as a closed pipe."""
     try:
         yield

@@ -14,7 +14,7 @@ from feitian_sim.experiments.results.lock import is_held
 from feitian_sim.experiments.results.manifest import PLAN, SCHEMA_VERSION, check_format
 from feitian_sim.experiments.results.ownership import read_cost
 from feitian_sim.experiments.results.store import StagedFolder
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
 from feitian_sim.kernel import EnvironmentFailure
 
@@ -53,7 +53,7 @@ def locate_study(directory: Path) -> Path:
         if present.is_dir() and (not directory.is_dir() or read_plan_entry(check_tree(present), "study") == named_study):
             return check_format(check_tree(present))
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
-    matching = fnmatch.filter(stopped_in(directory.parent), name)
+    matching = fnmatch.filter(list_stopped_studies(directory.parent), name)
     if len(matching) > 1:
         raise EnvironmentFailure(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
     if matching:
@@ -61,7 +61,7 @@ def locate_study(directory: Path) -> Path:
     raise EnvironmentFailure(f"{directory}: there is no such results folder, and no stopped study of that name")
 
 
-def stopped_in(root: Path) -> list[str]:
+def list_stopped_studies(root: Path) -> list[str]:
     """Names of the studies under ``root`` that were killed or interrupted."""
     plans = (path for pattern in (".*.partial", "*.interrupted") for path in root.glob(f"{pattern}/{PLAN}"))
     return sorted({StagedFolder.final_name(path.parent) for path in plans})
@@ -71,7 +71,7 @@ def status_of(directory: Path) -> Status:
     """Return the status of the study for ``directory``. Raises EnvironmentFailure if there is no such study."""
     folder = locate_study(directory)
     plan = read_plan(folder)
-    spent_s = [float(read_cost(run).get("cpu_seconds", 0)) for run in finished_runs(folder / "runs")]
+    spent_s = [float(read_cost(run).get("cpu_seconds", 0)) for run in list_run_folders(folder / "runs")]
     try:
         manifest = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
     except (OSError, ValueError):

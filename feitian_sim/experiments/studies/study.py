@@ -17,7 +17,7 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Literal
 
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
@@ -160,7 +160,7 @@ class Study:
     def folder_of(self, folder: Path, point: Point) -> Path:
         """Return the folder of a point's runs in the results folder ``folder``."""
         is_single = self.kind in ("run", "sensitivity") and not point.values
-        return confined(folder, "runs", BASE if is_single else point.folder)
+        return join_inside(folder, "runs", BASE if is_single else point.folder)
 
     def tasks(self, folder: Path, runs_of: Mapping[Point, int] | None = None) -> list[Task]:
         """Return a task for each point and run, in that order. ``runs_of`` replaces :attr:`run_count`."""
@@ -336,7 +336,7 @@ def create_points(settings: Iterable[Mapping[str, str]]) -> list[Point]:
     return [replace(point, details=details) for point in points]
 
 
-def stored_points(document: Mapping[str, Any]) -> list[Point]:
+def read_points(document: Mapping[str, Any]) -> list[Point]:
     """Return the points of a study from its manifest."""
     if "listed_points" in document:
         return create_points(document["listed_points"])

@@ -105,7 +105,7 @@ def run_points(study: Study, context: Context, runs_of: Mapping[Point, int] | No
     missed = (
         MissedExpectation(point, record.run, verdict.text, find_declared_failure(study, point, verdict.metric))
         for point, record in records
-        for verdict in summaries.evaluated(expectations, [record])
+        for verdict in summaries.evaluate_expectations(expectations, [record])
         if not verdict.held
     )
     return Outcomes(records, tuple(FailedRun(*run) for run in ended if isinstance(run[2], str)), tuple(missed))
@@ -261,7 +261,7 @@ def _summary(
                         if not verdict.held and find_declared_failure(study, point, verdict.metric)
                         else {}
                     )
-                    for verdict in summaries.evaluated(base.expectations, records)
+                    for verdict in summaries.evaluate_expectations(base.expectations, records)
                 ],
             }
             for point, records in outcomes.by_point.items()

@@ -27,7 +27,7 @@ from feitian_sim.shennong.rules.rule import Rule, Seen, Subjects
 _WHAT = "It is a recorded series of this validation, or its labels"
 
 
-def counted_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
+def count_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
     """Count the samples that are true alarms, false alarms, missed faults and correctly quiet.
 
     The keys are the possible values of ``series.count``. Raises ScenarioError or MissingDataError.

@@ -23,7 +23,7 @@ from feitian_sim.experiments.results.summary import plain
 from feitian_sim.experiments.runs.executors import map_in_workers
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once
-from feitian_sim.experiments.validation.recorded_alarms import counted_samples
+from feitian_sim.experiments.validation.recorded_alarms import count_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
 from feitian_sim.kernel.cores import count_usable_cores
 from feitian_sim.kernel.measures.diagnostic import format_warnings
@@ -148,11 +148,11 @@ def validate(
     for published in validation.quantities:
         # A number that cannot be read is reported before the simulation, not after it.
         reference_of(path, published)
-        _accepted(path, published)
+        _read_known_gap(path, published)
     try:
-        rows = _compared_with_published(loaded, validation, data, listener, warn)
+        rows = _compare_with_published(loaded, validation, data, listener, warn)
     except MissingDataError as error:
-        return left_out_rows(loaded, str(error))
+        return list_skipped_rows(loaded, str(error))
     return rows + _not_expressed(loaded, validation)
 
 
@@ -180,11 +180,11 @@ def _validate_with_warnings(
     return rows, list(dict.fromkeys(warnings))
 
 
-def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
+def list_skipped_rows(loaded: Loaded, reason: str) -> list[Validated]:
     """Return the result rows for a skipped validation scenario, each marked with ``reason``."""
     validation = loaded.scenario.validation
     assert validation is not None, loaded.path
-    rows = [_validated(loaded, published, [], left_out=reason) for published in validation.quantities]
+    rows = [_judge_quantity(loaded, published, [], left_out=reason) for published in validation.quantities]
     return rows + _not_expressed(loaded, validation)
 
 
@@ -207,7 +207,7 @@ def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validat
     ]
 
 
-def _compared_with_published(
+def _compare_with_published(
     loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...], listener: Listener | None, warn: Warn
 ) -> list[Validated]:
     # A missing solution is reported before the simulation, too.
@@ -216,7 +216,7 @@ def _compared_with_published(
         for place, published in enumerate(validation.quantities)
         if published.table is not None
     }
-    estimated = _estimated(loaded, validation, data)
+    estimated = _estimate_durability(loaded, validation, data)
     measured = [published for published in validation.quantities if published.estimate is None]
     variants = dict.fromkeys(variant for published in measured for variant in list_variants(published))
     experiments = [(given, load(loaded.path, overrides=given, data=data)) for given in variants]
@@ -234,20 +234,20 @@ def _compared_with_published(
         ):
             warn(warning)
         values[given] = {
-            place: _simulated(variant, published, runs, oracles.get(place, {}))
+            place: _list_simulated_values(variant, published, runs, oracles.get(place, {}))
             for place, published in enumerate(validation.quantities)
             if given in list_variants(published) and place not in estimated
         }
     return [
         estimated.get(place)
-        or _validated(
-            loaded, published, _compared(published, [values[given][place] for given in list_variants(published)])
+        or _judge_quantity(
+            loaded, published, _subtract_baseline(published, [values[given][place] for given in list_variants(published)])
         )
         for place, published in enumerate(validation.quantities)
     ]
 
 
-def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...]) -> dict[int, Validated]:
+def _estimate_durability(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...]) -> dict[int, Validated]:
     """Return the results for quantities that are durability estimates, keyed by position in the scenario."""
     requested: dict[Variant, dict[int, DurabilityEstimate]] = {}
     for place, published in enumerate(validation.quantities):
@@ -265,11 +265,11 @@ def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, .
             published = validation.quantities[place]
             values = [] if found.amount is None else [found.amount.value]
             error = 0.0 if found.amount is None else found.amount.error_towards(reference_of(loaded.path, published))
-            rows[place] = replace(_validated(loaded, published, values, error=error), method=found.method)
+            rows[place] = replace(_judge_quantity(loaded, published, values, error=error), method=found.method)
     return rows
 
 
-def _rounding(published: Published, reference: float) -> float:
+def _compute_rounding_error(published: Published, reference: float) -> float:
     """Return the published number's rounding error (0.05 for "1.2"), in the unit of the metric."""
     number = re.match(r"[0-9.]+", published.published)
     if number is None or not float(number[0]):
@@ -289,7 +289,7 @@ def _as_yaml(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, default=str)
 
 
-def _compared(published: Published, values: list[list[float]]) -> list[float]:
+def _subtract_baseline(published: Published, values: list[list[float]]) -> list[float]:
     """Return each run's measured value, as a difference from the baseline if there is a baseline."""
     measured, *others = values
     if not others:
@@ -309,15 +309,15 @@ def _more(value: float, other: float, is_share: bool) -> float:
     return minimum if minimum == greatest else AtLeast(minimum, greatest)
 
 
-def _validated(
+def _judge_quantity(
     loaded: Loaded, published: Published, values: list[float], left_out: str | None = None, error: float = 0.0
 ) -> Validated:
     unit = unit_of(published)
     reference = reference_of(loaded.path, published)
     simulated = mean(values) if values else None
-    allowed = _allowed(published, reference, unit, values)
+    allowed = _compute_allowed_distance(published, reference, unit, values)
     if published.tolerance.standard_errors is not None and left_out is None:
-        allowed = published.tolerance.standard_errors * error + _rounding(published, reference)
+        allowed = published.tolerance.standard_errors * error + _compute_rounding_error(published, reference)
     bound = published.tolerance.bound
     # If the simulated value is a lower bound, all possible values must agree.
     ok = simulated is not None and all(
@@ -335,19 +335,21 @@ def _validated(
         source=published.source or (loaded.scenario.validation.source if loaded.scenario.validation else ""),
         ok=ok,
         known_gap=published.known_gap.reason if published.known_gap else None,
-        accepted=_accepted(loaded.path, published),
+        accepted=_read_known_gap(loaded.path, published),
         bound=bound,
         left_out=left_out,
     )
 
 
-def _accepted(path: Path, published: Published) -> float | None:
+def _read_known_gap(path: Path, published: Published) -> float | None:
     return None if published.known_gap is None else parse_published(path, published, published.known_gap.simulated)
 
 
-def _simulated(loaded: Loaded, published: Published, runs: list[Done], oracle: dict[str, float]) -> list[float]:
+def _list_simulated_values(
+    loaded: Loaded, published: Published, runs: list[Done], oracle: dict[str, float]
+) -> list[float]:
     if published.series is not None:
-        return [counted_samples(loaded, published.series)[published.series.count]]
+        return [count_samples(loaded, published.series)[published.series.count]]
     if published.recording is not None and published.metric is None:
         event_s = read_recording(loaded.path.parent / published.recording.file).event_s
         measured = (build_timeline(run.tables, event_s).measure(published.recording.quantity) for run in runs)
@@ -359,7 +361,7 @@ def _simulated(loaded: Loaded, published: Published, runs: list[Done], oracle: d
     return [_largest_difference(run.tables, published.table, oracle) for run in runs]
 
 
-def _allowed(published: Published, reference: float, unit: str, values: list[float]) -> float | None:
+def _compute_allowed_distance(published: Published, reference: float, unit: str, values: list[float]) -> float | None:
     """The largest allowed distance from the published value; None when it cannot be computed."""
     tolerance = published.tolerance
     if tolerance.relative is not None:

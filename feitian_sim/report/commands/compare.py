@@ -11,7 +11,7 @@ from feitian_sim.experiments.assessment.model import CONSEQUENCES, RepairOutcome
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import Group, list_columns, list_groups, list_repair_outcomes
 from feitian_sim.experiments.results.statistics import describe_coverage
-from feitian_sim.experiments.results.summary import measured
+from feitian_sim.experiments.results.summary import read_measured_value
 from feitian_sim.kernel.number_format import counted, format_number, format_row
 from feitian_sim.report.commands import sweep
 from feitian_sim.report.data.run_data import read_document
@@ -142,7 +142,7 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
     for metric in metrics:
         cells = metric["variants"]
         rows.append(Heading(metric["label"]))
-        means = format_row([measured(cell) for cell in cells.values()], metric["unit"])
+        means = format_row([read_measured_value(cell) for cell in cells.values()], metric["unit"])
         coverages = [describe_coverage(cell["runs"], document["run_counts"][label]) for label, cell in cells.items()]
         means = list(map(add_coverage, means, coverages))
         ends = [cell["interval"] if None not in (cell["interval"] or ()) else None for cell in cells.values()]

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import describe_sampling, describe_shared_layout
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.data.run_data import read_document
@@ -71,8 +71,8 @@ def draw_figures(kind: str, folder: Path, width_in: float | None) -> Gallery:
 
 def _describe_method(summary: Part) -> list[str]:
     points = summary["points"]
-    sentences = simulated_sentences({row["name"]: row["value"] for row in point["metrics"]} for point in points)
+    sentences = describe_sampling({row["name"]: row["value"] for row in point["metrics"]} for point in points)
     if (sharing := summary["sharing_layout"]) and summary["runs"] > 1:
         who = "each variant" if len(sharing) >= len(points) else "some variants"
-        sentences.append(shared_layout_sentence(f"The runs of {who}"))
+        sentences.append(describe_shared_layout(f"The runs of {who}"))
     return sentences

@@ -16,7 +16,7 @@ import numpy as np
 from feitian_sim.kernel.measures.tables import Column
 from feitian_sim.report.console.packing import Packed, Packer
 from feitian_sim.report.data.machine_views import Ints
-from feitian_sim.report.data.stored_run import StoredRun, failed, is_routine
+from feitian_sim.report.data.stored_run import StoredRun, is_routine, mask_failures
 
 #: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(
@@ -38,20 +38,20 @@ def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
     return {kind: rows for kind, rows in found.items() if len(rows)}
 
 
-def thinned(run: StoredRun, rows: Mapping[str, Ints], maximum: int) -> dict[str, Ints]:
+def downsample_facts(run: StoredRun, rows: Mapping[str, Ints], maximum: int) -> dict[str, Ints]:
     """Downsample to ``maximum`` rows, split equally among fact kinds; unused shares go to the other kinds."""
     kept = {}
     for place, kind in enumerate(sorted(rows, key=lambda kind: len(rows[kind]))):
-        kept[kind] = _chosen(run.facts[kind], rows[kind], max(1, maximum // (len(rows) - place)))
+        kept[kind] = _choose_rows(run.facts[kind], rows[kind], max(1, maximum // (len(rows) - place)))
         maximum -= len(kept[kind])
     return {kind: kept[kind] for kind in rows}
 
 
-def _chosen(columns: Mapping[str, Column], rows: Ints, count: int) -> Ints:
+def _choose_rows(columns: Mapping[str, Column], rows: Ints, count: int) -> Ints:
     if len(rows) <= count:
         return rows
     is_kept = np.zeros(len(rows), dtype=np.bool_)
-    is_kept[_evenly(np.flatnonzero(failed(columns)[rows]), count // 2)] = True
+    is_kept[_evenly(np.flatnonzero(mask_failures(columns)[rows]), count // 2)] = True
     slowest = int(count * _SLOWEST_RATIO)
     if "start_s" in columns and slowest:
         is_kept[np.argpartition(columns["start_s"][rows] - columns["time_s"][rows], slowest)[:slowest]] = True
@@ -63,7 +63,7 @@ def _evenly(places: Ints, count: int) -> Ints:
     return places if len(places) <= count else places[np.linspace(0, len(places) - 1, count).astype(np.int64)]
 
 
-def packed_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> dict[str, Any]:
+def pack_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> dict[str, Any]:
     """Pack ``rows`` for the page: the time and kind of each fact in time order, and one table per kind."""
     times_s = np.concatenate([np.zeros(0), *(run.facts[kind]["time_s"][chosen] for kind, chosen in rows.items())])
     kinds = np.repeat(np.arange(len(rows)), [len(chosen) for chosen in rows.values()])
@@ -99,7 +99,7 @@ def _is_trouble(kind: str, columns: Mapping[str, Column]) -> Column:
     if kind == "nuwa.session_lost" and "reason" in columns:
         # A session that its client has closed is no loss.
         return np.asarray(columns["reason"] != "closed")
-    return np.asarray(failed(columns) | bool(_TROUBLE.fullmatch(kind)))
+    return np.asarray(mask_failures(columns) | bool(_TROUBLE.fullmatch(kind)))
 
 
 def _field(name: str, values: Column, times_s: Column, packer: Packer) -> Packed:

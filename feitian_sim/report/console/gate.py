@@ -8,11 +8,11 @@ from typing import Any
 
 from feitian_sim.dayu.plan import PACKAGE, Batch
 from feitian_sim.experiments.results.confinement import child
-from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached
-from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, offered_answers
+from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, format_upgraded_count
+from feitian_sim.experiments.rollouts.rollout import RolloutResult, RolloutState, list_answers
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.page import document
-from feitian_sim.report.data.machine_views import Category, View, listed_changes
+from feitian_sim.report.data.machine_views import Category, View, convert_rows_to_changes
 from feitian_sim.report.data.stored_run import StoredRun
 
 _STEP_CATEGORIES = (
@@ -34,7 +34,7 @@ def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, An
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
     started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
-    remaining = [] if last.ended_s is not None else _remaining(plan, started)
+    remaining = [] if last.ended_s is not None else _list_remaining_batches(plan, started)
     found = document(run, more_views=[_step_view(run, last, started, remaining)])
     if kept.gate is not None:
         # Expectations cover the whole run, which has not ended.
@@ -45,15 +45,13 @@ def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, An
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
         "summary": _summary(kept, last, found["alarms"]),
-        "offers": [
-            {"answer": answer, "rejection_reason": rejection} for answer, rejection in offered_answers(kept).items()
-        ],
-        "steps": [*map(_started_step, started), *map(_planned_step, remaining)],
+        "offers": [{"answer": answer, "rejection_reason": rejection} for answer, rejection in list_answers(kept).items()],
+        "steps": [*map(_describe_started_step, started), *map(_describe_planned_step, remaining)],
     }
     return found | {"rollout": rollout, "firstView": "step" if kept.gate is not None else "version"}
 
 
-def _remaining(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
+def _list_remaining_batches(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
     """Return the planned rollout batches not issued yet. Each role's batches are issued in plan order."""
     ordered = Counter(batch.role for batch in started if not batch.is_rollback)
     found = []
@@ -81,7 +79,7 @@ def _step_view(
                     (run.machines[name], end_s, _BACK if batch.is_rollback else _HAS_MORE if left[name] else _DONE)
                 )
     about = "Progress of each machine in the plan of the last rollout."
-    return View("step", "Step", about, {"": listed_changes(rows)}, _STEP_CATEGORIES)
+    return View("step", "Step", about, {"": convert_rows_to_changes(rows)}, _STEP_CATEGORIES)
 
 
 def _summary(kept: RolloutState, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]]) -> list[tuple[str, str]]:
@@ -103,8 +101,8 @@ def _some(names: Sequence[str]) -> str:
     return ", ".join(names[:_MAX_NAMES]) + more
 
 
-def _started_step(batch: BatchHistory) -> dict[str, Any]:
-    missing = f"reached {reached([batch])}" if batch.installed < len(batch.machines) else ""
+def _describe_started_step(batch: BatchHistory) -> dict[str, Any]:
+    missing = f"reached {format_upgraded_count([batch])}" if batch.installed < len(batch.machines) else ""
     return {
         "role": batch.role + (", back" if batch.is_rollback else ", canary" if batch.is_canary else ""),
         "version": batch.version,
@@ -117,7 +115,7 @@ def _started_step(batch: BatchHistory) -> dict[str, Any]:
     }
 
 
-def _planned_step(batch: Batch) -> dict[str, Any]:
+def _describe_planned_step(batch: Batch) -> dict[str, Any]:
     return {
         "role": batch.role + (", canary" if batch.is_canary else ""),
         "version": batch.version,

@@ -23,7 +23,7 @@ from feitian_sim.experiments.results.store import StagedFolder
 from feitian_sim.kernel.measures.request_bins import binned_kinds
 from feitian_sim.kernel.measures.tables import count_rows
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
+from feitian_sim.report.console.fact_tables import downsample_facts, pack_facts, rows_between
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.data.curves import Curves, curves_of
 from feitian_sim.report.data.machine_views import STATES, View, views_of
@@ -79,18 +79,18 @@ def html(found: dict[str, Any] | None) -> str:
     static = files(__package__) / "static"
     theme = files("feitian_sim.report.formats") / "templates" / "theme.css"
 
-    def joined(*names: str) -> str:
+    def concatenate_files(*names: str) -> str:
         return "\n".join(static.joinpath(name).read_text(encoding="utf-8") for name in names)
 
-    licence = f"/* uPlot\n{joined('uplot/LICENSE')}*/\n"
+    licence = f"/* uPlot\n{concatenate_files('uplot/LICENSE')}*/\n"
     parts = {
-        "style": theme.read_text(encoding="utf-8") + joined("uplot/uPlot.min.css", "console.css"),
-        "library": licence + joined("uplot/uPlot.iife.min.js"),
-        "script": joined(*(f"{name}.js" for name in _SCRIPTS)),
+        "style": theme.read_text(encoding="utf-8") + concatenate_files("uplot/uPlot.min.css", "console.css"),
+        "library": licence + concatenate_files("uplot/uPlot.iife.min.js"),
+        "script": concatenate_files(*(f"{name}.js" for name in _SCRIPTS)),
         # Escape "<", so that no text of a run can close the enclosing element.
         "document": json.dumps(found, separators=(",", ":"), allow_nan=False).replace("<", "\\u003c"),
     }
-    return joined("console.html").format_map(parts)
+    return concatenate_files("console.html").format_map(parts)
 
 
 def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views: Sequence[View] = ()) -> dict[str, Any]:
@@ -101,8 +101,8 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
     count = min(wanted_count, MAX_FACTS)
     while True:
         packer = Packer()
-        kept = thinned(run, wanted, count)
-        packed = {"views": [_view(view, packer) for view in views], "facts": packed_facts(run, kept, packer)}
+        kept = downsample_facts(run, wanted, count)
+        packed = {"views": [_view(view, packer) for view in views], "facts": pack_facts(run, kept, packer)}
         block = packer.block()
         if len(block) <= MAX_BLOCK_BYTES or count <= MAX_FACTS // 100:
             break

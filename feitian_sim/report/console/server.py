@@ -106,7 +106,7 @@ def application(source: Source, render: Render | None, token: str) -> Flask:
 
 
 @contextmanager
-def listening(port: int) -> Iterator[socket.socket]:
+def listen_on_loopback(port: int) -> Iterator[socket.socket]:
     """Yield a socket listening on loopback; port 0 picks a free port. Raises EnvironmentFailure on error."""
     try:
         opened = socket.create_server((HOST, port))

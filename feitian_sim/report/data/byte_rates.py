@@ -15,7 +15,7 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import blocks, peek
 from feitian_sim.kernel.measures.intervals import Interval, merged
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
-from feitian_sim.report.data.series import Floats, held, window_of
+from feitian_sim.report.data.series import Floats, hold_latest, window_of
 
 #: The time in which copies run is divided into at least this many windows, however short it is.
 _MIN_COPY_WINDOWS = 10
@@ -49,7 +49,7 @@ def copy_rate(run: Tables, purpose: str, windows: Floats) -> Floats:
     times_s = _sample_times_s(run, windows)
     if samples := rows(run.columns("hardware.transferred"), purpose=purpose):
         times_s = np.union1d(times_s, samples["time_s"])
-        return _differentiate(times_s, held(samples["time_s"], samples["bytes"], times_s + 1e-10), windows)
+        return _differentiate(times_s, hold_latest(samples["time_s"], samples["bytes"], times_s + 1e-10), windows)
     return _differentiate(times_s, np.zeros(len(times_s)), windows)
 
 

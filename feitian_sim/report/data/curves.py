@@ -17,7 +17,7 @@ from feitian_sim.experiments.answer.incident import list_periods
 from feitian_sim.experiments.answer.requests import measure_after_warmup, measure_durations
 from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, THROUGHPUTS
-from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.experiments.runs.run_folder import open_stored_tables
 from feitian_sim.experiments.runs.stored_requests import RequestOutcome, find_workload_requests
 from feitian_sim.kernel.measures.columns import blocks, peek, row_count, select
 from feitian_sim.kernel.measures.incident import Effect, Trigger
@@ -38,7 +38,7 @@ from feitian_sim.report.data.series import (
     divide_evenly,
     edges,
     find_cuts_s,
-    held,
+    hold_latest,
     peaks,
     step_series,
     window_largest,
@@ -133,7 +133,7 @@ class RunCurves:
 def open_run(folder: Path) -> Tables:
     """Return the facts of the run in ``folder``. Raises EnvironmentFailure."""
     summary = read_document(folder / "summary.json")
-    return stored_tables(folder, summary["duration_s"], summary["warmup_s"])
+    return open_stored_tables(folder, summary["duration_s"], summary["warmup_s"])
 
 
 def read_run(folder: Path) -> RunCurves:
@@ -153,7 +153,7 @@ def reduce_run(run: Tables, workloads: Iterable[tuple[str, LoadRequests]]) -> Ru
     levels = trace_redundancy(run).thin()
     if len(levels.times_s):
         steps_s = np.union1d(levels.times_s[levels.times_s < run.duration_s], [0.0, run.duration_s])
-        curves.missing["chunks"] = step_series(steps_s, [held(levels.times_s, levels.total, steps_s[:-1])])
+        curves.missing["chunks"] = step_series(steps_s, [hold_latest(levels.times_s, levels.total, steps_s[:-1])])
     usage = run.columns("fuxi.usage")
     windows = _divide_run(run, _RATE_WINDOWS)
     # By the totals: short jobs may fall between all samples.
@@ -256,7 +256,7 @@ def _trace_recorded(run: Tables, name: str, triggers: Sequence[Trigger]) -> Seri
     means = sums / np.where(numbers > 0, numbers, np.nan)
     if describe_plugin_metric(name)[1] != "s":
         filled = np.flatnonzero(numbers)
-        means = held(windows[filled], means[filled], windows[:-1], before=np.nan)
+        means = hold_latest(windows[filled], means[filled], windows[:-1], before=np.nan)
     return step_series(windows, [means])
 
 
@@ -390,7 +390,7 @@ def curves_of(run: StoredRun) -> list[Curves]:
             continue
         with suppress(NotRecorded):
             found += [
-                _reduced(curves, run) for curves in source(run) if any(np.nansum(y) for y in curves.values.values())
+                _downsample(curves, run) for curves in source(run) if any(np.nansum(y) for y in curves.values.values())
             ]
     return sorted(found, key=lambda curves: _FIRST.index(curves.title) if curves.title in _FIRST else len(_FIRST))
 
@@ -400,12 +400,12 @@ def _edges(run: StoredRun) -> Floats:
     return np.linspace(0, run.duration_s, min(max(count, _MIN_WINDOWS), _MAX_WINDOWS) + 1)
 
 
-def _reduced(curves: Curves, run: StoredRun) -> Curves:
+def _downsample(curves: Curves, run: StoredRun) -> Curves:
     if len(curves.times_s) <= _MAX_POINTS:
         return curves
     edges = np.linspace(0, run.duration_s, _MAX_POINTS + 1)
     values = {
-        label: np.fmax(window_largest(curves.times_s, y, edges), held(curves.times_s, y, edges[:-1]))
+        label: np.fmax(window_largest(curves.times_s, y, edges), hold_latest(curves.times_s, y, edges[:-1]))
         for label, y in curves.values.items()
     }
     return Curves(curves.title, curves.unit, edges[:-1], values, curves.is_log)
@@ -462,7 +462,7 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
 def _join_steps(title: str, unit: str, steps: Mapping[str, Series], *, is_log: bool = False) -> Curves:
     """Return a plot of step curves that have different bins."""
     times_s = np.unique(np.concatenate([[0.0], *(series.x[:-1] for series in steps.values())]))
-    values = {label: held(series.x, series.y, times_s) for label, series in steps.items()}
+    values = {label: hold_latest(series.x, series.y, times_s) for label, series in steps.items()}
     return Curves(title, unit, times_s, values, is_log)
 
 
@@ -492,7 +492,7 @@ def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, 
     """Split a table of samples into one curve per label."""
     at_s = np.unique(times_s)
     return at_s, {
-        str(label): held(times_s[labels == label], values[labels == label].astype(np.float64), at_s)
+        str(label): hold_latest(times_s[labels == label], values[labels == label].astype(np.float64), at_s)
         for label in dict.fromkeys(labels.tolist())
     }
 

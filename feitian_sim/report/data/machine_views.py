@@ -88,7 +88,7 @@ def changes_of(places: npt.ArrayLike, times_s: npt.ArrayLike, values: npt.ArrayL
     return Changes(at[order], when_s[order], what[order])
 
 
-def listed_changes(rows: Iterable[tuple[int, float, int]]) -> Changes:
+def convert_rows_to_changes(rows: Iterable[tuple[int, float, int]]) -> Changes:
     """Like :func:`changes_of`, but takes rows of machine index, time and value."""
     return changes_of(*np.array(list(rows), dtype=np.float64).reshape(-1, 3).T)
 
@@ -114,7 +114,7 @@ def states(run: StoredRun) -> Changes:
             held = reasons.setdefault(place, {})
             (set.add if starts else set.discard)(held.setdefault(state, set()), reason)
             rows.append((place, time_s, max((held_state for held_state, reason in held.items() if reason), default=0)))
-    return listed_changes(rows)
+    return convert_rows_to_changes(rows)
 
 
 def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]:
@@ -147,7 +147,7 @@ def _shares(parts: Column, wholes: Column) -> Ints:
     return np.where(wholes > 0, np.rint(_WHOLE * parts / np.maximum(wholes, 1)), UNKNOWN).astype(np.int64)
 
 
-def _sampled(run: StoredRun, used: str, installed: str) -> Changes:
+def _read_used_shares(run: StoredRun, used: str, installed: str) -> Changes:
     """Return each machine's sampled ``used`` column as a share of its ``installed`` capacity."""
     names, amounts = run.columns("hardware.machine_installed", "machine", installed)
     wholes = np.zeros(len(run.machines))
@@ -159,7 +159,7 @@ def _sampled(run: StoredRun, used: str, installed: str) -> Changes:
 
 def _disk(run: StoredRun, view: View) -> View:
     if "hardware.machine_use" in run.facts:
-        return replace(view, choices={"": _sampled(run, "disk_bytes", "disk_bytes")}, unit="%")
+        return replace(view, choices={"": _read_used_shares(run, "disk_bytes", "disk_bytes")}, unit="%")
     times_s, names, used, capacity = run.columns("hardware.disk_use", "time_s", "machine", "used_bytes", "capacity_bytes")
     note = f"Known only at the start and the end. To sample disk use, CPU and degraded chunks, run with {SAMPLE_OPTION}"
     changes = changes_of(_places(run, names), times_s, _shares(used, capacity))
@@ -167,10 +167,10 @@ def _disk(run: StoredRun, view: View) -> View:
 
 
 def _cpu(run: StoredRun, view: View) -> View:
-    return replace(view, choices={"": _sampled(run, "cores", "cores")}, unit="%")
+    return replace(view, choices={"": _read_used_shares(run, "cores", "cores")}, unit="%")
 
 
-def _missing(run: StoredRun, view: View) -> View:
+def _add_missing_chunks(run: StoredRun, view: View) -> View:
     times_s, names, chunks = run.columns("pangu.short_chunks", "time_s", "server", "chunks")
     return replace(view, choices={"": changes_of(_places(run, names), times_s, chunks)}, unit="chunks")
 
@@ -202,7 +202,7 @@ def _version(run: StoredRun, view: View) -> View:
                 there = set(running[machine].values())
                 code = broken if broken in there else mixed if len(there) > 1 else there.pop()
                 rows.append((run.machines[machine], time_s, code))
-        return listed_changes(rows)
+        return convert_rows_to_changes(rows)
 
     touched = {row[2] for row in installed}
     modules = {module: [role for role in first if role.startswith(f"{module}.")] for module in _modules(first)}
@@ -227,7 +227,7 @@ def _alarms(run: StoredRun, view: View) -> View:
             firing[place] += step
             rows.append((place, time_s, min(max(firing[place], 0), 2)))
     categories = (Category("no alarm", "neutral"), Category("1 alarm", "yellow", "!"), Category("2 or more", "red", "‼"))
-    return replace(view, choices={"": listed_changes(rows)}, categories=categories)
+    return replace(view, choices={"": convert_rows_to_changes(rows)}, categories=categories)
 
 
 _ABOUT_STATE = "The true state of each machine, whatever the masters know."
@@ -243,7 +243,7 @@ _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
         "missing",
         "Chunks degraded",
         "Chunks on each machine that are missing a replica, or a shard of their stripe.",
-        _missing,
+        _add_missing_chunks,
     ),
     ("version", "Version", "The version that the processes of each machine run.", _version),
     ("alarms", "Alarms", "Alarms of Shennong about each machine, one of its parts, or its rack.", _alarms),

@@ -17,10 +17,10 @@ from typing import Any
 from feitian_sim.experiments.answer.answer import Answer, read_answer
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.experiments.answer.loads import withhold_copy_times
-from feitian_sim.experiments.results.confinement import check_tree, confined
+from feitian_sim.experiments.results.confinement import check_tree, join_inside
 from feitian_sim.experiments.results.statistics import describe_coverage
-from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
-from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.experiments.results.summary import Verdict, read_measured_value, read_verdict
+from feitian_sim.experiments.runs.run_folder import open_stored_tables
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.kernel.measures.metric import Tables
@@ -116,7 +116,7 @@ class RunData:
     @cached_property
     def runs(self) -> tuple[Tables, ...]:
         """The finished runs."""
-        return self.finished("base")
+        return self.list_finished_runs("base")
 
     @cached_property
     def timeline(self) -> Timeline:
@@ -128,13 +128,13 @@ class RunData:
     @cached_property
     def baseline(self) -> Tables | None:
         """The fault-free baseline: the first run repeated without faults, if there is one."""
-        finished = self.finished("baseline")
+        finished = self.list_finished_runs("baseline")
         return finished[0] if finished else None
 
-    def finished(self, axes: str) -> tuple[Tables, ...]:
+    def list_finished_runs(self, axes: str) -> tuple[Tables, ...]:
         """Return the finished runs under ``runs/<axes>``: ``base``, ``baseline``, or one variant of a study."""
-        done = sorted(confined(self.folder, "runs", axes).glob("run=*/DONE"))
-        return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)
+        done = sorted(join_inside(self.folder, "runs", axes).glob("run=*/DONE"))
+        return tuple(open_stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)
 
 
 def read_scenario(folder: Path) -> Mapping[str, Any]:
@@ -170,7 +170,7 @@ def _quantity(row: Mapping[str, Any], run_count: int) -> Quantity:
     return Quantity(
         metric=str(row["name"]),
         label=str(row.get("label", row["name"])),
-        value=measured(row),
+        value=read_measured_value(row),
         unit=str(row["unit"]),
         definition=str(row.get("definition", "")),
         interval=(interval[0], interval[1]) if interval else None,

@@ -140,7 +140,7 @@ def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
     """Return each window's peak of a counter that changes by ``steps``. On ties, decreases apply first."""
     order = np.lexsort((steps, times_s))
     times_s, levels = times_s[order], np.cumsum(steps[order])
-    highest = held(times_s, levels, window_edges[:-1])
+    highest = hold_latest(times_s, levels, window_edges[:-1])
     np.maximum.at(highest, window_of(times_s, window_edges), levels)
     return highest
 
@@ -158,7 +158,7 @@ def window_largest(times_s: Floats, values: Floats, window_edges: Floats) -> Flo
     return np.where(found < 0, np.nan, found)
 
 
-def held(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> Floats:
+def hold_latest(times_s: Floats, values: Floats, at_s: Floats, before: float = 0.0) -> Floats:
     """Return the latest value at each time in ``at_s``, or ``before`` for times before the first value."""
     if not len(times_s):
         return np.full(len(at_s), before)
@@ -230,21 +230,21 @@ def average_steps(runs: Sequence[Series]) -> Series:
         return runs[0]
     times_s = np.unique(np.concatenate([run.x for run in runs]))
     times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
-    values = [held(run.x, run.y, times_s) for run in runs]
+    values = [hold_latest(run.x, run.y, times_s) for run in runs]
     mean = mean_over_runs(times_s, values)
-    bounds = [held(run.x, run.is_bound, times_s) for run in runs if run.is_bound is not None]
+    bounds = [hold_latest(run.x, run.is_bound, times_s) for run in runs if run.is_bound is not None]
     if not bounds:
         return mean
     return replace(mean, is_bound=2 * np.sum(bounds, axis=0) >= np.maximum(np.isfinite(values).sum(axis=0), 1))
 
 
-def held_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:
+def hold_over_runs(samples: Sequence[tuple[Floats, Floats]], also_at_s: Sequence[float] = ()) -> Series:
     """Combine each run's (times, values) into one series. A value holds until the next sample of its run."""
     at_s = np.unique(np.concatenate([also_at_s, *(times_s for times_s, _ in samples)]))
-    return over_runs(at_s, [held(times_s, values, at_s) for times_s, values in samples])
+    return over_runs(at_s, [hold_latest(times_s, values, at_s) for times_s, values in samples])
 
 
-def thinned(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
+def downsample_curve(x: Floats, y: Floats, points: int = 1000) -> tuple[Floats, Floats]:
     """Downsample a curve to at most ``points`` points, keeping both ends.
 
     Half of the points are evenly spaced by rank, and half become denser towards the end.

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from feitian_sim.experiments.replay.why import chosen
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.replay.why import choose_run
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.results.fact_lookup import FactLookup, RequestRows
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.stored_requests import find_workload_requests
@@ -55,7 +55,7 @@ class StoredRun:
     def __init__(self, directory: str | Path, number: int = 0) -> None:
         self.results = Results(directory)
         self.number = number
-        self.made = chosen(self.results, number)
+        self.made = choose_run(self.results, number)
         self._check_files()
         try:
             about = json.loads((self.made.folder / "summary.json").read_text(encoding="utf-8"))
@@ -72,7 +72,7 @@ class StoredRun:
         inside = f"{self.made.folder.relative_to(directory).as_posix()}/"
         listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
         for name in (f"{inside}DONE", *listed):
-            if not confined(directory, name).is_file():
+            if not join_inside(directory, name).is_file():
                 raise EnvironmentFailure(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
 
     def check_span(self, from_s: float, to_s: float) -> None:
@@ -159,7 +159,7 @@ def is_routine(run: StoredRun, kind: str) -> bool:
     return bool(_ROUTINE.fullmatch(kind)) or any(requests.kind == kind for requests in run.requests)
 
 
-def failed(columns: Mapping[str, Column]) -> Column:
+def mask_failures(columns: Mapping[str, Column]) -> Column:
     """Whether each fact of a table reports a failure, by its field ``ok`` or ``error``."""
     found = np.zeros(len(columns["time_s"]), dtype=np.bool_)
     if "ok" in columns:

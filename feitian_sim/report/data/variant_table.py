@@ -8,7 +8,7 @@ from typing import Any
 
 from feitian_sim.experiments.answer.simulated_share import SIMULATED_SHARE
 from feitian_sim.experiments.results.statistics import describe_coverage
-from feitian_sim.experiments.results.summary import Verdict, measured, read_verdict
+from feitian_sim.experiments.results.summary import Verdict, read_measured_value, read_verdict
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE
 from feitian_sim.experiments.sweep.table_rows import TableRow
 
@@ -195,7 +195,7 @@ def _read_value(
     chance_mark: str = "",
     reference: float | None = None,
 ) -> VariantValue | None:
-    if estimate is None or (mean := measured(estimate)) is None:
+    if estimate is None or (mean := read_measured_value(estimate)) is None:
         return None
     low, high = estimate["interval"] or (None, None)
     is_sampled = simulated_share is not None and (simulated_share["value"] or 0) < 1

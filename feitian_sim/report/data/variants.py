@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.labels import choose_detail, describe_value
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
@@ -44,7 +44,7 @@ class SweepAxis:
             return cls(key, name, tuple(values), {}, Scale(1.0, ""))
         # Among the units in which values were written, the one that suits the middle value: 30s, 1m, 5m is shown in
         # minutes.
-        scales, middle = sorted(set(map(_written_scale, values))), sorted(parsed[1])[(len(values) - 1) // 2]
+        scales, middle = sorted(set(map(_find_written_scale, values))), sorted(parsed[1])[(len(values) - 1) // 2]
         scale = ([scale for scale in scales if scale.factor <= middle] or scales[:1])[-1]
         return cls(key, name, tuple(values), dict(zip(values, parsed[1], strict=True)), scale)
 
@@ -74,7 +74,7 @@ def _shorten_classes(label: str) -> str:
     return re.sub(r'[^\s"{\[(]+\.py:', "", label)
 
 
-def _written_scale(value: str) -> Scale:
+def _find_written_scale(value: str) -> Scale:
     """The unit in which a value was written: MiB for ``64MiB``."""
     unit = re.sub(r"^.*[\d.\s]", "", value)
     factor = parse_numbers([f"1{unit}"])
@@ -218,4 +218,4 @@ class Variants:
         return [shortfall for record in records if record is not None for shortfall in record.shortfalls]
 
     def _list_runs(self, point: Point) -> list[Path]:
-        return sorted(confined(self.folder, "runs", point.folder).glob("run=*/DONE"))
+        return sorted(join_inside(self.folder, "runs", point.folder).glob("run=*/DONE"))

@@ -7,7 +7,12 @@ from itertools import groupby
 from operator import attrgetter
 
 from feitian_sim.experiments.answer.goals import part_of
-from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
+from feitian_sim.experiments.results.rollout_history import (
+    BatchHistory,
+    RolloutHistory,
+    format_upgraded_count,
+    rollouts_of,
+)
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.number_format import counted, format_quantity, format_row, format_seconds
 from feitian_sim.report.data.run_data import Quantity, RunData
@@ -93,7 +98,7 @@ def _tabulate_rollout(rollout: RolloutHistory, scope: str) -> Table:
     durations = format_row(list(map(_measure_step_s, steps)), "s")
     rows = []
     for batches, start, duration in zip(steps, starts, durations, strict=True):
-        counts = str(reached(batches)), str(len(batches))
+        counts = str(format_upgraded_count(batches)), str(len(batches))
         rows.append(Row((batches[0].role, batches[0].version, *counts, start, duration, _describe_gates(batches))))
     return Table(
         title=f"Rollout of {rollout.what}{scope}: {describe_outcome(rollout)}",

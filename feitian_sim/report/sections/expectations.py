@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from feitian_sim.experiments.answer.text import found_text
+from feitian_sim.experiments.answer.text import format_measured_value
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.report.model import Cell, Mark, Row, Table, Text
@@ -27,7 +27,9 @@ def tabulate_expectations(verdicts: Sequence[Verdict], run_count: int) -> Table:
     return Table(
         title=f"Expectations: {passed_count} of {len(verdicts)} passed{scope}",
         columns=("", "", ""),
-        rows=[Row((_mark(verdict), verdict.text, found_text(verdict)), [verdict.metric]) for verdict in verdicts],
+        rows=[
+            Row((_mark(verdict), verdict.text, format_measured_value(verdict)), [verdict.metric]) for verdict in verdicts
+        ],
         legend="The value of an expectation that passed is the mean over the runs." if has_means else "",
         is_beside_figure=True,
     )
@@ -42,7 +44,7 @@ def describe_success(verdicts: Sequence[Verdict]) -> str:
 def list_failures(verdicts: Sequence[Verdict]) -> list[str]:
     """Return a sentence for each expectation that failed or is undecided."""
     return [
-        f"Expectation {_mark(verdict).text}: {verdict.text}. Result: {found_text(verdict)}."
+        f"Expectation {_mark(verdict).text}: {verdict.text}. Result: {format_measured_value(verdict)}."
         for verdict in verdicts
         if not verdict.held
     ]

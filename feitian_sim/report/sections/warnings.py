@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from math import ceil
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import describe_sampling, describe_shared_layout
 from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity, create_warning
 from feitian_sim.kernel.measures.metric import Tables
@@ -31,9 +31,9 @@ def list_warnings(answer: Answer, run: Tables, values: Mapping[str, float], scop
         if rollout.paused_s is not None:
             message = f"the rollout of {rollout.what}{scope} was {describe_outcome(rollout)}"
             yield create_warning("rollout-paused", message, subject=rollout.what)
-    sentences = simulated_sentences([values])
+    sentences = describe_sampling([values])
     if answer.shares_layout:
-        sentences.append(shared_layout_sentence())
+        sentences.append(describe_shared_layout())
     for sentence in sentences:
         yield Diagnostic(code="method", severity=Severity.NOTE, message=sentence)
 

@@ -17,7 +17,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.compare.compare import compare_results
 from feitian_sim.experiments.compare.comparison import comparison_of
 from feitian_sim.experiments.compare.document import write_csv
-from feitian_sim.experiments.compare.paired import bootstrapped, critical_value, difference, runs_needed
+from feitian_sim.experiments.compare.paired import bootstrap_mean_interval, critical_value, difference, runs_needed
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import LocalEngine
 from feitian_sim.experiments.studies.study import study_of
@@ -106,10 +106,12 @@ def test_intervals_hold_as_often_as_they_say():
 def test_bca_intervals_hold_about_as_often_as_they_say():
     draws, held = np.random.default_rng(8), 0
     for number in range(150):
-        low, high = bootstrapped(str(number), draws.lognormal(size=40).tolist(), 0.9)
+        low, high = bootstrap_mean_interval(str(number), draws.lognormal(size=40).tolist(), 0.9)
         held += low <= math.exp(0.5) <= high
     assert 0.78 <= held / 150 <= 0.95
-    assert bootstrapped("x", [1.0, 2.0, 4.0] * 4, 0.95) == bootstrapped("x", [1.0, 2.0, 4.0] * 4, 0.95)
+    assert bootstrap_mean_interval("x", [1.0, 2.0, 4.0] * 4, 0.95) == bootstrap_mean_interval(
+        "x", [1.0, 2.0, 4.0] * 4, 0.95
+    )
 
 
 def test_differences_of_equals_and_of_too_few():
@@ -336,8 +338,8 @@ def test_how_often_something_was_lost(tmp_path: Path):
     records = [("a", record(n, float(n == 0), 0.9)) for n in range(10)] + [("b", record(n, 0.0, 0.8)) for n in range(10)]
     found = comparison_of(records, ["a", "b"], "b", {})
     assert found.cell("pangu.chunks_lost", "a").difference.is_within_chance
-    assert found.lost("a")[:2] == (1, 10)
-    assert found.lost("b")[3] == pytest.approx(-math.log(0.05) / 10)
+    assert found.count_runs_with_loss("a")[:2] == (1, 10)
+    assert found.count_runs_with_loss("b")[3] == pytest.approx(-math.log(0.05) / 10)
     write_csv(found, tmp_path / "t.csv")
     rows = list(csv.DictReader((tmp_path / "t.csv").read_text().splitlines()))
     assert [row["method"] for row in rows] == ["Dunnett", "", "equal", ""] or rows[0]["method"] == "t"

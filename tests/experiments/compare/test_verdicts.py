@@ -19,7 +19,7 @@ from feitian_sim.experiments.compare.compare import resolve_objective
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.document import build_document
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import evaluated, units_of
+from feitian_sim.experiments.results.summary import evaluate_expectations, units_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast, Metric
 from feitian_sim.report.commands.compare import describe_comparison
@@ -67,7 +67,7 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
     }
     expectations = [parse_expectation(text, MetricTable(METRICS)) for text in expect]
     verdicts = {
-        label: evaluated(expectations, [RunRecord(n, "", 0, 0, 0.0, 0.0, run) for n, run in own.items()])
+        label: evaluate_expectations(expectations, [RunRecord(n, "", 0, 0, 0.0, 0.0, run) for n, run in own.items()])
         for label, own in runs.items()
     }
     show = tuple(next(iter(values.values())))

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.replay.diff import Diff, diff
-from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, first_fact, located, window_of
+from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, first_fact, locate_divergence, window_of
 from feitian_sim.experiments.results.event_files import CHECKPOINTS, LINES, StoredEvents
 from feitian_sim.experiments.runs import task as running
 from feitian_sim.kernel import EnvironmentFailure, EventRecorder, Fact, Simulation, fact
@@ -296,7 +296,7 @@ def test_bisection_finds_what_a_look_at_every_event_finds(
     assert window.first <= differs[0] < window.end
     start = max(0, window.first - 1)
     lines = [islice(journal.lines(), start, window.end) for journal in (one, other)]
-    found = located(window, (lines[0], lines[1]), (one.facts, other.facts))
+    found = locate_divergence(window, (lines[0], lines[1]), (one.facts, other.facts))
     assert found is not None
     assert found.number == differs[0]
     assert (found.common.number if found.common else -1) == differs[0] - 1
@@ -315,7 +315,7 @@ def test_what_differs_in_the_set_up_is_before_the_first_event() -> None:
     one, other = journals
     window = window_of(one.checkpoints, other.checkpoints)
     assert window is not None
-    found = located(window, (one.lines(), other.lines()), (one.facts, other.facts))
+    found = locate_divergence(window, (one.lines(), other.lines()), (one.facts, other.facts))
     assert found is not None
     assert found.number == BEFORE_FIRST
     assert found.same_event

@@ -18,7 +18,7 @@ from feitian_sim.experiments.replay.verify import COST_ENTRIES, EXECUTION_ENTRIE
 from feitian_sim.experiments.results.confinement import list_files
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.runs import task
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from tests.conftest import REPOSITORY
 from tests.support.studies import run, study, sweep
 
@@ -30,7 +30,7 @@ UNCOMPARED = EXECUTION_ENTRIES | COST_ENTRIES
 
 
 def _update_hashes(folder: Path, **entries: Any) -> None:
-    for finished in finished_runs(folder):
+    for finished in list_run_folders(folder):
         digest, record = (finished / "DONE").read_text().splitlines()
         updated = json.loads(record) | {"files": file_hashes(finished, "DONE")}
         (finished / "DONE").write_text(f"{digest}\n{json.dumps(updated)}\n")

@@ -12,7 +12,7 @@ import duckdb
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.results.confinement import check_tree, child, confined, output_file, remove, write_file
+from feitian_sim.experiments.results.confinement import check_tree, child, join_inside, output_file, remove, write_file
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.services.odps.invariants import _engine
 from feitian_sim.services.odps.sql.engine import _connection
@@ -30,7 +30,7 @@ SHUTIL_READERS = {"which", "disk_usage", "get_terminal_size"}
 ALLOWED = {
     ("cli/untrusted_input.py", "open(os.devnull, 'wb')"): "the null device",
     ("experiments/results/event_files.py", "pq.write_table(table, file,"): "into a file from binary_file",
-    ("experiments/runs/run_folder.py", "facts.write_parquet(confined("): "into a folder that was just created",
+    ("experiments/runs/run_folder.py", "facts.write_parquet(join_inside("): "into a folder that was just created",
     ("report/figures/drawing/builder.py", "Figure.savefig(self.host or self,"): "an override of the method",
     ("report/figures/drawing/style.py", "figure.savefig(stream,"): "into memory",
 }
@@ -85,19 +85,19 @@ def test_the_guard_finds(call: str):
 @pytest.mark.parametrize("name", ["", ".", "..", "../x", "a/../../x", "a/..", "/etc/passwd", "a//b", "a\0", "\ud800"])
 def test_names_that_are_not_inside_are_rejected(tmp_path: Path, name: str):
     with pytest.raises(EnvironmentFailure):
-        confined(tmp_path, name)
+        join_inside(tmp_path, name)
 
 
 def test_links_and_special_files_are_rejected_below_the_root_only(tmp_path: Path):
     (tmp_path / "real/a").mkdir(parents=True)
     root = tmp_path / "root"
     root.symlink_to(tmp_path / "real")
-    assert confined(check_tree(root), "a", "b/c") == root / "a/b/c"
+    assert join_inside(check_tree(root), "a", "b/c") == root / "a/b/c"
     (root / "a/up").symlink_to(tmp_path)
     (root / "a/dangling").symlink_to(tmp_path / "new")
     os.mkfifo(root / "a/fifo")
     for name in ("a/up", "a/up/real", "a/dangling", "a/fifo"):
-        for operation in (confined, remove, lambda root, name: write_file(root, name, "")):
+        for operation in (join_inside, remove, lambda root, name: write_file(root, name, "")):
             with pytest.raises(EnvironmentFailure, match=r"symbolic link|FIFO"):
                 operation(root, name)
     with pytest.raises(EnvironmentFailure, match="a/dangling is a symbolic link"):

@@ -13,7 +13,7 @@ import pytest
 from feitian_sim.experiments.results import store
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.manifest import file_hashes
-from feitian_sim.experiments.results.store import locate, staged_folder, wrapping_os_errors
+from feitian_sim.experiments.results.store import locate, stage_folder, wrap_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 from tests.support.timing import HANG_TIMEOUT_S
 
@@ -23,7 +23,7 @@ def _fill(folder: Path, text: str) -> None:
 
 
 def test_a_committed_folder_stands_whole_and_nothing_beside_it(tmp_path: Path) -> None:
-    with staged_folder(tmp_path, "a-1") as made:
+    with stage_folder(tmp_path, "a-1") as made:
         _fill(made.path, "{}")
         assert not made.final.exists()
         made.commit()
@@ -31,14 +31,14 @@ def test_a_committed_folder_stands_whole_and_nothing_beside_it(tmp_path: Path) -
 
 
 def test_a_folder_that_is_not_committed_leaves_nothing(tmp_path: Path) -> None:
-    with staged_folder(tmp_path, "a-1") as made:
+    with stage_folder(tmp_path, "a-1") as made:
         _fill(made.path, "{}")
     assert list(tmp_path.iterdir()) == []
 
 
 def test_a_new_result_replaces_the_old_one_whole(tmp_path: Path) -> None:
     for text in ("old", "new"):
-        with staged_folder(tmp_path, "a-1") as made:
+        with stage_folder(tmp_path, "a-1") as made:
             (made.path / f"{text}.csv").touch()
             _fill(made.path, json.dumps({"files": file_hashes(made.path)}))
             made.commit()
@@ -46,10 +46,10 @@ def test_a_new_result_replaces_the_old_one_whole(tmp_path: Path) -> None:
 
 
 def test_the_old_result_survives_a_run_that_fails(tmp_path: Path) -> None:
-    with staged_folder(tmp_path, "a-1") as made:
+    with stage_folder(tmp_path, "a-1") as made:
         _fill(made.path, "old")
         made.commit()
-    with pytest.raises(RuntimeError), staged_folder(tmp_path, "a-1"):
+    with pytest.raises(RuntimeError), stage_folder(tmp_path, "a-1"):
         raise RuntimeError
     assert (tmp_path / "a-1" / "manifest.json").read_text() == "old"
 
@@ -57,7 +57,7 @@ def test_the_old_result_survives_a_run_that_fails(tmp_path: Path) -> None:
 def test_a_result_that_a_killed_process_was_replacing_is_restored(tmp_path: Path) -> None:
     (tmp_path / ".a-1.replaced").mkdir()
     _fill(tmp_path / ".a-1.replaced", "old")
-    with staged_folder(tmp_path, "a-1") as made:
+    with stage_folder(tmp_path, "a-1") as made:
         assert (made.final / "manifest.json").read_text() == "old"
         assert list(made.path.iterdir()) == []
 
@@ -65,14 +65,14 @@ def test_a_result_that_a_killed_process_was_replacing_is_restored(tmp_path: Path
 def test_a_folder_that_is_not_ours_is_never_replaced(tmp_path: Path) -> None:
     (tmp_path / "a-1").mkdir()
     (tmp_path / "a-1" / "thesis.tex").touch()
-    with pytest.raises(EnvironmentFailure, match="not a results folder"), staged_folder(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="not a results folder"), stage_folder(tmp_path, "a-1"):
         pass
     assert (tmp_path / "a-1" / "thesis.tex").exists()
 
 
 def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
     try:
-        with staged_folder(root, "a-1"):
+        with stage_folder(root, "a-1"):
             answers.put("built")
     except EnvironmentFailure as error:
         answers.put(str(error))
@@ -81,7 +81,7 @@ def _try_to_build(root: Path, answers: multiprocessing.Queue[str]) -> None:
 def test_two_writers_of_one_folder_do_not_meet(tmp_path: Path) -> None:
     context = multiprocessing.get_context("fork")
     answers = context.Queue()
-    with staged_folder(tmp_path, "a-1"):
+    with stage_folder(tmp_path, "a-1"):
         other = context.Process(target=_try_to_build, args=(tmp_path, answers))
         other.start()
         answer = answers.get(timeout=HANG_TIMEOUT_S)
@@ -100,21 +100,21 @@ def test_a_released_lock_leaves_no_file_and_can_be_taken_again(tmp_path: Path) -
 
 
 def test_a_full_disk_is_said_as_text(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentFailure, match="the disk is full"), wrapping_os_errors(tmp_path):
+    with pytest.raises(EnvironmentFailure, match="the disk is full"), wrap_os_errors(tmp_path):
         raise OSError(errno.ENOSPC, "No space left on device")
 
 
 def test_too_little_free_space_is_rejected_before_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store, "MIN_FREE_BYTES", 1 << 62)
-    with pytest.raises(EnvironmentFailure, match="MiB needed"), staged_folder(tmp_path, "a-1"):
+    with pytest.raises(EnvironmentFailure, match="MiB needed"), stage_folder(tmp_path, "a-1"):
         pass
 
 
 def test_a_results_root_that_is_a_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(EnvironmentFailure, match="is a file"), staged_folder(tmp_path / "file", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="is a file"), stage_folder(tmp_path / "file", "a-1"):
         pass
-    with pytest.raises(EnvironmentFailure, match="cannot be written"), staged_folder(tmp_path / "file" / "sub", "a-1"):
+    with pytest.raises(EnvironmentFailure, match="cannot be written"), stage_folder(tmp_path / "file" / "sub", "a-1"):
         pass
 
 

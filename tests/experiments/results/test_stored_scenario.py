@@ -12,7 +12,7 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.experiments.replay.repetition import made, reload_scenario
+from feitian_sim.experiments.replay.repetition import list_finished_runs, reload_scenario
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.studies.study import Point, study_of
@@ -162,6 +162,6 @@ def test_a_sweep_over_a_preset_verifies(tmp_path: Path) -> None:
     command = ["sweep", str(CASES / "ycsb-resolved-refused.yaml"), "--set", "load[0].workload=a,c", "-j", "1"]
     assert invoke([*command, "--no-figures", "-q", "-o", str(tmp_path)]) == ExitCode.DONE
     results = Results(locate(tmp_path))
-    loads = [reload_scenario(results, run.overrides).scenario.load[0] for run in made(results)]
+    loads = [reload_scenario(results, run.overrides).scenario.load[0] for run in list_finished_runs(results)]
     assert [getattr(workload, "readproportion", None) for workload in loads] == [0.5, 1.0]
     assert invoke(["verify", str(results.directory), "-q"]) == ExitCode.DONE

@@ -24,7 +24,7 @@ from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import is_presentation, list_user_files
 from feitian_sim.experiments.runs import executors, run_folder
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies import reuse, runner
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
 from feitian_sim.experiments.studies.request import read_plan
@@ -182,7 +182,7 @@ def _results(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _done_times(folder: Path) -> dict[Path, int]:
-    return {run.relative_to(folder): (run / "DONE").stat().st_mtime_ns for run in finished_runs(folder)}
+    return {run.relative_to(folder): (run / "DONE").stat().st_mtime_ns for run in list_run_folders(folder)}
 
 
 def test_every_layer_knows_every_kind() -> None:
@@ -225,7 +225,7 @@ def test_a_signal_while_a_result_is_written_keeps_it(
     monkeypatch.setattr(run_folder, "move", interrupt_and_move)
     assert invoke([*Site(kind, tmp_path, capsys).arguments("out"), "-j", "1"]) == ExitCode.INTERRUPTED
     (kept,) = tmp_path.glob("out/*.interrupted")
-    assert [run_folder.is_intact(run) for run in finished_runs(kept)] == [True]
+    assert [run_folder.is_intact(run) for run in list_run_folders(kept)] == [True]
 
 
 @pytest.mark.slow
@@ -266,7 +266,7 @@ def test_the_api_equals_the_command_and_gives_facts_and_a_report(
 
 def _forgeries(folder: Path) -> Iterator[tuple[Path, bytes]]:
     """For each result that a reader sees, the file with one digit or one row changed."""
-    run = finished_runs(folder)[-1]
+    run = list_run_folders(folder)[-1]
     for path in (*folder.glob("*.json"), *folder.glob("*.csv"), *run.glob("*.json")):
         if path.name not in ("plan.json", "manifest.json"):
             text = path.read_bytes()

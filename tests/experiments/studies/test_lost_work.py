@@ -17,7 +17,7 @@ from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import list_user_files
 from feitian_sim.experiments.runs import task
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies import reuse
 from tests.support.studies import compare, run, sweep
 
@@ -110,7 +110,7 @@ def test_interrupted_runs_are_resumed(queue: Path, tmp_path: Path, monkeypatch: 
 @pytest.mark.parametrize("damage", ["emptied", "removed", "added", "DONE"])
 def test_a_damaged_run_is_repeated(damage: str, queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = sweep(queue, axes=AXES, output=tmp_path).directory
-    damaged = finished_runs(folder)[1]
+    damaged = list_run_folders(folder)[1]
     table = damaged / "facts" / "hardware.request.parquet"
     if damage == "removed":
         table.unlink()
@@ -129,7 +129,7 @@ def test_a_damaged_run_is_repeated(damage: str, queue: Path, tmp_path: Path, mon
 
 def test_a_file_that_is_edited_during_the_study_counts_as_the_users(queue: Path, tmp_path: Path) -> None:
     def edit(folder: Path) -> None:
-        (finished_runs(folder)[0] / "segments.csv").write_text("edited")
+        (list_run_folders(folder)[0] / "segments.csv").write_text("edited")
 
     folder = run(queue, output=tmp_path / "out", on_result=edit).directory
     assert [Path(name).name for name in list_user_files(folder)] == ["segments.csv"]

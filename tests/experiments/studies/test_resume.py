@@ -17,7 +17,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.kinds import resume
 from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, one_process
-from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.runs.run_folder import list_run_folders
 from feitian_sim.experiments.studies.status import status_of
 from feitian_sim.experiments.studies.study import SOURCE
 from feitian_sim.kernel import EnvironmentFailure
@@ -88,8 +88,8 @@ def test_finished_runs_are_reported_while_others_are_written(tmp_path: Path, mon
         return inspect_into(path)
 
     monkeypatch.setattr(os, "scandir", too_late)
-    assert [path.name for path in finished_runs(tmp_path)] == ["run=0001", "run=0002"]
-    assert [path.name for path in finished_runs(tmp_path)] == ["run=0001", "run=0002", "run=0004"]
+    assert [path.name for path in list_run_folders(tmp_path)] == ["run=0001", "run=0002"]
+    assert [path.name for path in list_run_folders(tmp_path)] == ["run=0001", "run=0002", "run=0004"]
 
 
 @pytest.mark.slow
@@ -99,7 +99,7 @@ def test_killed_parents_are_taken_up(longer: Path, undisturbed: str, tmp_path: P
     process.wait()
     (partial,) = tmp_path.glob(".queue-*.partial")
     # A worker may have died before it renamed its folder, or may rename it now.
-    before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in finished_runs(partial)}
+    before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in list_run_folders(partial)}
     assert before
     assert status_of(partial).state == "stopped"
     # As a user would name it, though it is not there yet.

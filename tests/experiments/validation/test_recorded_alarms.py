@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.validation.recorded_alarms import counted_samples
+from feitian_sim.experiments.validation.recorded_alarms import count_samples
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.validation_config import RecordedSeries
@@ -26,7 +26,7 @@ def counted(folder: Path, labels: str, **options: object) -> dict[str, int]:
     (folder / "a.csv").write_text("\n".join(["timestamp,value", *rows]))
     (folder / "labels.json").write_text(labels)
     given = {"rule": "busy", "file": "a.csv", "labels": "labels.json", "count": "quiet", "learn": 0, **options}
-    return counted_samples(load_text(TEXT, folder), RecordedSeries.model_validate(given))
+    return count_samples(load_text(TEXT, folder), RecordedSeries.model_validate(given))
 
 
 LABELS = '{"x/a.csv": [["2026-01-01 00:02:00", "2026-01-01 00:03:00"]], "b.csv": []}'

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import describe_sampling
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.incident import Segment
@@ -139,11 +139,11 @@ def test_the_warm_up_is_detected_from_the_counts_of_bins():
 def test_the_simulated_share_is_measured_and_said():
     windows = {"from_s": [0.0, 40.0], "time_s": [5.0, 60.0], "requests": [5_000, 20_000]}
     found = _measured(request_tables(pangu__request_window=windows), "pangu.simulated_", "pangu.requests_simulated")
-    assert simulated_sentences([found, {}]) == [
+    assert describe_sampling([found, {}]) == [
         "Requests were simulated one by one for 25 % of the time (25,000 in a run); these windows stand for the rest, "
         "weighted by time."
     ]
-    assert simulated_sentences([{}]) == []
+    assert describe_sampling([{}]) == []
 
 
 @pytest.mark.slow

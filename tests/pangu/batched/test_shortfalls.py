@@ -10,10 +10,10 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.answer.text import found_text
+from feitian_sim.experiments.answer.text import format_measured_value
 from feitian_sim.experiments.compare.comparison import comparison_of
 from feitian_sim.experiments.results.manifest import RunRecord
-from feitian_sim.experiments.results.summary import estimates, evaluated
+from feitian_sim.experiments.results.summary import estimates, evaluate_expectations
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EventRecorder, ScenarioError
@@ -121,10 +121,10 @@ def test_a_metric_that_one_run_withholds_has_no_mean_and_meets_no_expectation():
     comparison = comparison_of([("a", reported), *(("b", record) for record in records)], ["a", "b"], "a", {})
     assert comparison.cell(AT_RISK, "a") is not None
     assert comparison.cell(AT_RISK, "b") is None
-    (verdict,) = evaluated(load_text(REPAIR).expectations, records)
+    (verdict,) = evaluate_expectations(load_text(REPAIR).expectations, records)
     assert not verdict.held
     assert not verdict.runs_failed
-    assert found_text(verdict) == "withheld, because too few rows: raise pangu.max_pieces"
+    assert format_measured_value(verdict) == "withheld, because too few rows: raise pangu.max_pieces"
 
 
 @pytest.mark.slow
@@ -143,7 +143,7 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     )
     assert {period["effect"] for period in summary["answer"]["timeline"]["periods"]} <= {"detection"}
     data = RunData(path.parent)
-    assert "raise pangu.max_pieces" in found_text(data.expectations[0])
+    assert "raise pangu.max_pieces" in format_measured_value(data.expectations[0])
     figures = gallery(data)
     assert "withheld" in figures.omitted["redundancy"]
     assert "recovery" in figures.omitted

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import describe_sampling
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.batched.copies import moves
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -110,7 +110,7 @@ def test_placement_groups_get_equal_shares_of_at_least_four_rows():
 @pytest.mark.parametrize(("machines", "warns"), [(1, False), (30, True)])
 def test_a_run_says_that_it_is_weighted_and_warns_near_a_loss(machines: int, warns: bool):
     result = run({}, {"kind": "machine-loss", "at": "1m", "target": {**ALL, "mode": "fixed", "value": machines}})
-    assert "stands for 50 of the same size" in simulated_sentences([result.metrics])[0]
+    assert "stands for 50 of the same size" in describe_sampling([result.metrics])[0]
     assert ("a small loss can be missed" in " ".join(map(str, result.warnings))) == warns
 
 

@@ -13,7 +13,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel.measures.tables import read_columns, write_columns
 from feitian_sim.report.console import page
-from feitian_sim.report.console.fact_tables import rows_between, thinned
+from feitian_sim.report.console.fact_tables import downsample_facts, rows_between
 from feitian_sim.report.data.curves import curves_of
 from feitian_sim.report.data.stored_run import StoredRun
 
@@ -118,7 +118,7 @@ def test_thinning_keeps_rare_facts_failures_and_the_slowest_request(small: Path)
     run = StoredRun(small)
     operations = run.facts["pangu.operation"]
     operations["ok"] = np.arange(len(operations["ok"])) % 37 != 5
-    kept = thinned(run, rows_between(run, 0, 100), 600)
+    kept = downsample_facts(run, rows_between(run, 0, 100), 600)
     assert sum(map(len, kept.values())) == 600
     assert len(kept["faults.started"]) == 5
     wanted = {*np.flatnonzero(~operations["ok"]), np.argmax(operations["time_s"] - operations["start_s"])}

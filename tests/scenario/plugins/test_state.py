@@ -11,7 +11,7 @@ import pytest
 
 import feitian_sim
 from feitian_sim.experiments.runs.run_folder import read_record
-from feitian_sim.experiments.runs.task import isolated
+from feitian_sim.experiments.runs.task import isolate
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -126,7 +126,7 @@ def test_a_library_that_is_imported_during_the_run_is_fresh(scenario: Path, monk
     (scenario.parent / "lab/state_library.py").write_text("SEEN = []\n")
     (scenario.parent / "state_helper.py").write_text("def find():\n from state_library import SEEN\n return SEEN\n")
     monkeypatch.syspath_prepend(scenario.parent / "lab")
-    with isolated():
+    with isolate():
         loaded = load(scenario, [SETTING])
         assert build(loaded).run().digest == build(loaded).run().digest
 

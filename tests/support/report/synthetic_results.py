@@ -10,7 +10,7 @@ import numpy as np
 
 from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.incident import build_timeline
-from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.experiments.runs.run_folder import open_stored_tables
 from feitian_sim.kernel.measures.tables import Column, write_columns
 
 DURATION_S = 3600.0
@@ -91,7 +91,7 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
             write_run(path, seed=run, faulty=True)
         else:
             finish_run(path, DURATION_S, warmup_s=60)
-    first = stored_tables(folder / "runs" / "base" / "run=0000", DURATION_S, warmup_s=60.0)
+    first = open_stored_tables(folder / "runs" / "base" / "run=0000", DURATION_S, warmup_s=60.0)
     summary["answer"] = Answer(timeline=build_timeline(first), warmup_s=60.0, duration_s=DURATION_S).document()
     (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")
     if baseline:

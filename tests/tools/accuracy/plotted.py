@@ -92,7 +92,7 @@ def _build_lookup(result: RunResult) -> FactLookup:
 def _record_overlays(result: RunResult, points: list[Point], names: Iterable[str]) -> dict[str, _Recorder]:
     """Draw the figures that runs and studies share. The run stands for each of ``points``."""
     lookup, variants = _build_lookup(result), Variants(Path())
-    runs = [reduce_tables(result.tables, [*lookup.request_kinds(), *lookup.binned()])]
+    runs = [reduce_tables(result.tables, [*lookup.request_kinds(), *lookup.list_binned_kinds()])]
     vars(variants).update(
         points=points,
         _list_runs=lambda _: [Path()],
@@ -127,7 +127,9 @@ def collect_curves(result: RunResult) -> dict[str, Curves]:
     run.tables, run.duration_s, run.warmup_s = tables, tables.duration_s, tables.warmup_s
     lookup = _build_lookup(result)
     run.requests = lookup.requests()
-    vars(run).update(find_workloads=partial(collect_workloads, tables, [*lookup.request_kinds(), *lookup.binned()]))
+    vars(run).update(
+        find_workloads=partial(collect_workloads, tables, [*lookup.request_kinds(), *lookup.list_binned_kinds()])
+    )
     return {curves.title: curves for curves in curves_of(run)}
 
 

@@ -27,7 +27,7 @@ from feitian_sim.experiments.replay.divergence import (
     first_fact,
     format_divergence,
     format_fact,
-    located,
+    locate_divergence,
     window_of,
 )
 from feitian_sim.experiments.results.confinement import write_file, write_files
@@ -156,7 +156,7 @@ def _parted(
     if window is not None:
         start = max(0, window.first - 1)
         theirs = second.lines(start, window.end) if isinstance(second, StoredEvents) else _part(second, start, window.end)
-        divergence = located(window, (_part(first, start, window.end), theirs), (first.facts, second.facts))
+        divergence = locate_divergence(window, (_part(first, start, window.end), theirs), (first.facts, second.facts))
     return DoubleRun(where, digests, events, divergence, first_fact(first.facts, second.facts))
 
 

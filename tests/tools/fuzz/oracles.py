@@ -117,7 +117,7 @@ class _Monitor:
 
     @contextmanager
     def installed(self) -> Iterator[None]:
-        process, run, explained = Simulation._process, Platform.run, error_handler.explained
+        process, run, explained = Simulation._process, Platform.run, error_handler.explain_error
         run_once = task.run_once  # type: ignore[attr-defined]
         sample = _Sampler.run
         run_copies = Scheduler._run
@@ -188,7 +188,7 @@ class _Monitor:
             stack.enter_context(patch.object(Scheduler, "_run", watched_run_copies))
             stack.enter_context(patch.object(Platform, "run", checked_run))
             stack.enter_context(patch.object(task, "run_once", checked_run_once))
-            stack.enter_context(patch.object(error_handler, "explained", checked_explained))
+            stack.enter_context(patch.object(error_handler, "explain_error", checked_explained))
             gc.callbacks.append(self._exclude_collection)
             stack.callback(gc.callbacks.remove, self._exclude_collection)
             stack.callback(signal.signal, signal.SIGPROF, signal.signal(signal.SIGPROF, self._check_progress))

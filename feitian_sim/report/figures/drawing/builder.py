@@ -420,7 +420,7 @@ class Panel:
         above = self.builder.panels[self.builder.panels.index(self) - 1] if self is not self.builder.panels[0] else None
         if len(self.entries) < self.min_named or (above is not None and above.entries.keys() == self.entries.keys()):
             return 0
-        columns = fitting_columns(self.entries, self.builder.width_in - _LABELS_IN)
+        columns = count_legend_columns(self.entries, self.builder.width_in - _LABELS_IN)
         self.axes.legend(
             list(self.entries.values()),
             [fill(label, _LEGEND_CHARACTERS) for label in self.entries],
@@ -589,7 +589,10 @@ class FigureBuilder:
             if drawing.host:
                 return drawing
             if self._marks:
-                columns, heading = fitting_columns(self._marks, self.width_in), "" if any(rows) else self.legend_title
+                columns, heading = (
+                    count_legend_columns(self._marks, self.width_in),
+                    "" if any(rows) else self.legend_title,
+                )
                 rows.append(-(-len(self._marks) // columns) + bool(heading))
                 legend = self.figure.legend(
                     list(self._marks.values()),
@@ -667,7 +670,7 @@ def draw_named(figures: Mapping[str, Callable[..., Drawing | Omitted]], name: st
     return drawn
 
 
-def fitting_columns(entries: Mapping[str, Artist], width_in: float) -> int:
+def count_legend_columns(entries: Mapping[str, Artist], width_in: float) -> int:
     """The maximum number of columns (up to 5) in which a legend of these entries fits into ``width_in``.
 
     The order is that of the legend: down the first column, then down the next. Each column is as wide as its longest

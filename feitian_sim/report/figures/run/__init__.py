@@ -51,7 +51,7 @@ from feitian_sim.report.figures.study import overlays
 Figure = Callable[[RunData, float, bool], Drawing | Omitted]
 
 
-def _showing(draw: Figure, *names: str) -> Figure:
+def _omit_if_withheld(draw: Figure, *names: str) -> Figure:
     """Return a figure that is omitted if a run withholds one of the values ``names``, which it would show."""
 
     @wraps(draw)
@@ -68,12 +68,12 @@ def _showing(draw: Figure, *names: str) -> Figure:
 FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
     {
         "recovery": recovery.draw,
-        "throughput": _showing(adapt_to_run(overlays.draw_throughput), *THROUGHPUTS),
-        "latency": _showing(adapt_to_run(overlays.draw_latency), *LATENCIES),
-        "latency-cdf": _showing(adapt_to_run(overlays.draw_latency_cdf), *LATENCIES),
-        "redundancy": _showing(redundancy.draw, *REPAIR_TIMES),
-        "repair": _showing(repair.draw, *COPY_TIMES),
-        "traffic": _showing(traffic.draw, *COPY_TIMES, *THROUGHPUTS),
+        "throughput": _omit_if_withheld(adapt_to_run(overlays.draw_throughput), *THROUGHPUTS),
+        "latency": _omit_if_withheld(adapt_to_run(overlays.draw_latency), *LATENCIES),
+        "latency-cdf": _omit_if_withheld(adapt_to_run(overlays.draw_latency_cdf), *LATENCIES),
+        "redundancy": _omit_if_withheld(redundancy.draw, *REPAIR_TIMES),
+        "repair": _omit_if_withheld(repair.draw, *COPY_TIMES),
+        "traffic": _omit_if_withheld(traffic.draw, *COPY_TIMES, *THROUGHPUTS),
         "power": power.draw,
         "disk-use": disk_use.draw,
         "machine-use": machine_use.draw,
@@ -100,7 +100,7 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
         "pages": pages.draw,
         "plugin-metrics": adapt_to_run(overlays.draw_plugin_metrics),
         "cdf": adapt_to_run(shown_distributions.draw),
-        "goodput": _showing(goodput.draw, *THROUGHPUTS),
+        "goodput": _omit_if_withheld(goodput.draw, *THROUGHPUTS),
     }
 )
 

@@ -10,7 +10,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
@@ -58,7 +58,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             *lines,
             *[(state, state, {}, series_style) for state, series_style in _STATES.items()],
         ):
-            series = held_over_runs([_instances(run, chosen, state) for run in runs])
+            series = hold_over_runs([_instances(run, chosen, state) for run in runs])
             if series.largest:
                 panel.line(name, series, series_style, steps=True)
                 largest = max(largest, series.largest)

@@ -33,7 +33,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if job is None:
         return Omitted("no job started a task: there is no fuxi.task_started")
     tasks = tasks_of(run, job)
-    places = layered(tasks)
+    places = lay_out_tasks(tasks)
     # A task that had not ended counts with its time until the end of the run.
     took_s = {name: task.took_s if task.has_ended else run.duration_s - task.start_s for name, task in tasks.items()}
     length_s, path = critical_path({name: task.after for name, task in tasks.items()}, took_s)
@@ -55,7 +55,7 @@ def _largest_job(run: Tables) -> str | None:
     return min(counts, key=lambda job: (-counts[job], job != eventful, job))
 
 
-def layered(tasks: Mapping[str, ShownTask]) -> Places:
+def lay_out_tasks(tasks: Mapping[str, ShownTask]) -> Places:
     """Position of each task: x is its depth; within a layer, tasks are near the mean of their neighbours."""
     import networkx as nx
 
@@ -70,11 +70,11 @@ def layered(tasks: Mapping[str, ShownTask]) -> Places:
                 near = [order[other] for other in neighbours(name)]
                 order[name] = float(np.mean(near)) if near else order[name]
             layer.sort(key=lambda name: (order[name], name))
-            order |= _centred(layer)
+            order |= _centre_layer(layer)
     return {name: (float(depth), order[name]) for depth, layer in enumerate(layers) for name in layer}
 
 
-def _centred(layer: list[str]) -> dict[str, float]:
+def _centre_layer(layer: list[str]) -> dict[str, float]:
     """Return evenly spaced positions around 0, so that layers of different sizes are centred."""
     return {name: number - (len(layer) - 1) / 2 for number, name in enumerate(layer)}
 

@@ -26,7 +26,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     if not any(run.column(_DECISIONS, "count").sum() for run in data.runs):
         return Omitted("nothing was decided: there is no fuxi.decisions")
     windows = edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
-    sums = [_windowed(run, windows) for run in data.runs]
+    sums = [_summarize_windows(run, windows) for run in data.runs]
     mean = step_series(windows, [np.where(count > 0, total / np.maximum(count, 1), np.nan) for count, total, _ in sums])
     longest = step_series(windows, [np.where(count > 0, maximum, np.nan) for count, _, maximum in sums])
     builder = FigureBuilder([1.6, 1.0], width_in)
@@ -48,7 +48,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("decisions", "Scheduling decisions", _caption(float(windows[1])) + format_runs(data))
 
 
-def _windowed(run: Tables, windows: Floats) -> tuple[Floats, Floats, Floats]:
+def _summarize_windows(run: Tables, windows: Floats) -> tuple[Floats, Floats, Floats]:
     """Return the number of decisions, their total latency and their maximum latency in each window."""
     count, total, maximum = (np.zeros(len(windows) - 1) for _ in range(3))
     columns = run.columns(_DECISIONS)

@@ -9,7 +9,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables, rows
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, counts, held_over_runs, peaks, step_series
+from feitian_sim.report.data.series import Floats, counts, hold_over_runs, peaks, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BASELINE_GREY,
@@ -53,14 +53,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     windows = window_edges(data)
     few = {
         "VMs down": step_series(windows, [_down(run, windows) for run in data.runs]),
-        "VMs rejected": step_series(windows, [_rejected(run, windows) for run in data.runs]),
+        "VMs rejected": step_series(windows, [_count_rejections(run, windows) for run in data.runs]),
     }
     few = {label: series for label, series in few.items() if series.largest}
     builder = FigureBuilder([1.1, 1.0, 1.5, *[0.75] * len(few)], width_in)
     with paper_style():
-        _sampled(builder, data, "hosts", _COUNT, _HOSTS)
-        _sampled(builder, data, "VMs", _COUNT, {"VMs": ("instances", "", CYCLE[0])})
-        _sampled(builder, data, "share of hosts", PERCENT, _SHARES)
+        _draw_samples(builder, data, "hosts", _COUNT, _HOSTS)
+        _draw_samples(builder, data, "VMs", _COUNT, {"VMs": ("instances", "", CYCLE[0])})
+        _draw_samples(builder, data, "share of hosts", PERCENT, _SHARES)
         for label, series in few.items():
             panel = builder.panel(label, time_scale(data), _COUNT, label)
             panel.line(panel.name, series, CYCLE[1], steps=True)
@@ -69,7 +69,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("instances", "VMs and their hosts", _CAPTION + format_runs(data))
 
 
-def _sampled(
+def _draw_samples(
     builder: FigureBuilder, data: RunData, label: str, scale: Scale, lines: Mapping[str, tuple[str, str, SeriesStyle]]
 ) -> None:
     """Draw a panel of sampled columns over time, omitting ratios that are always 0."""
@@ -79,7 +79,7 @@ def _sampled(
     for name, (part, whole, series_style) in lines.items():
         values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]
         sampled_s = [run.column(_SAMPLED, "time_s") for run in runs]
-        series = held_over_runs(list(zip(sampled_s, values, strict=True)))
+        series = hold_over_runs(list(zip(sampled_s, values, strict=True)))
         if series.largest or not whole:
             panel.line(name, series, series_style, steps=True)
             largest = max(largest, series.largest)
@@ -96,7 +96,7 @@ def _down(run: Tables, windows: Floats) -> Floats:
     return peaks(np.concatenate([started_s, back_s]), steps, windows)
 
 
-def _rejected(run: Tables, windows: Floats) -> Floats:
+def _count_rejections(run: Tables, windows: Floats) -> Floats:
     return counts(rows(run.columns("ecs.rejected"), request="RunInstance").get("time_s", np.zeros(0)), windows)
 
 

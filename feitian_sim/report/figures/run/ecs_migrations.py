@@ -10,7 +10,7 @@ from matplotlib.ticker import LogLocator, NullFormatter
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, thinned
+from feitian_sim.report.data.series import Floats, Series, downsample_curve
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, CYCLE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, Scale, amount, run_time
@@ -47,7 +47,9 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) ->
     shown: dict[str, Series] = {}
     for place in np.argsort(took_s, kind="stable")[ranks].tolist():
         migration = {name: column[place] for name, column in moved.items()}
-        shown.setdefault(_label(int(migration["rounds"]), float(migration["downtime_s"])), _left(run, migration))
+        shown.setdefault(
+            _label(int(migration["rounds"]), float(migration["downtime_s"])), _trace_remaining_memory(run, migration)
+        )
     curves = list(shown.values())
     scale = run_time(float(took_s.max()))
     panel = builder.panel("left to copy", scale, amount(max(curve.largest for curve in curves)), "left to copy")
@@ -61,7 +63,7 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) ->
     panel.axes.set_xlabel(f"time since the migration started ({scale.unit})")
 
 
-def _left(run: Tables, moved: Mapping[str, Column]) -> Series:
+def _trace_remaining_memory(run: Tables, moved: Mapping[str, Column]) -> Series:
     """Return the memory left to copy over time for one migration, including the final pause of the VM."""
     found = rows(run.columns(_ROUND), instance=moved["instance"])
     since_s = found["start_s"]
@@ -78,7 +80,7 @@ def _label(rounds: int, down_s: float) -> str:
 def _durations(builder: FigureBuilder, down_s: Floats, took_s: Floats) -> None:
     panel = builder.panel("durations", Scale(1.0, "s"), PERCENT, "migrations")
     for label, values, series_style in (("downtime", down_s, _PAUSED), ("whole migration", took_s, _WHOLE)):
-        panel.line(label, Series(*thinned(*shares(values, np.zeros(0)))), series_style, steps=True)
+        panel.line(label, Series(*downsample_curve(*shares(values, np.zeros(0)))), series_style, steps=True)
     panel.axes.set_xscale("log")
     panel.axes.xaxis.set_major_locator(LogLocator())
     panel.axes.xaxis.set_major_formatter(PLAIN)

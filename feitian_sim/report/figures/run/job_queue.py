@@ -7,7 +7,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run.operations import sampled
+from feitian_sim.report.figures.run.operations import read_sampled_series
 
 _QUEUE = "fuxi.queue"
 _STYLES = {"running": SeriesStyle(BLUE, SOLID), "waiting": SeriesStyle(VERMILLION, DASHED)}
@@ -24,7 +24,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         for what, label in (("jobs", "jobs"), ("instances", "task instances")):
             panel = builder.panel(what, time_scale(data), Scale(1.0, ""), label)
             for state, series_style in _STYLES.items():
-                panel.line(state, sampled(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
+                panel.line(state, read_sampled_series(data, _QUEUE, f"{what}_{state}"), series_style, steps=True)
             panel.axes.set_ylim(bottom=0)
             panel.axes.yaxis.set_major_formatter(lambda value, _: short_count(value))
     draw_timeline(builder, data)

@@ -66,7 +66,7 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
 def attempts_of(run: Tables, job: str) -> dict[str, Column]:
     """Return the attempts of the job's task instances whose end a JobMaster saw, each once."""
     ended = _of_job(run, ATTEMPTS, job)
-    return _expanded({name: column[~ended["is_repeat"]] for name, column in ended.items()})
+    return _expand_attempts({name: column[~ended["is_repeat"]] for name, column in ended.items()})
 
 
 def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
@@ -74,10 +74,10 @@ def all_attempts_of(run: Tables, job: str) -> dict[str, Column]:
 
     An attempt ends when its machine or its worker dies, although its JobMaster learns of that later.
     """
-    abandoned = _expanded(_of_job(run, _ABANDONED, job))
+    abandoned = _expand_attempts(_of_job(run, _ABANDONED, job))
     if abandoned:
         abandoned |= {"time_s": abandoned["ended_s"], "ok": np.zeros_like(abandoned["backup"])}
-    still = _expanded(_of_job(run, OPEN, job))
+    still = _expand_attempts(_of_job(run, OPEN, job))
     count = len(still["time_s"]) if still else 0
     if still:
         still = still | {"ok": np.zeros(count, dtype=np.bool_), "reason": np.full(count, "", dtype=object)}
@@ -179,7 +179,7 @@ def _of_job(run: Tables, kind: str, job: str) -> dict[str, Column]:
     return {name: values[chosen] for name, values in columns.items()}
 
 
-def _expanded(attempts: dict[str, Column]) -> dict[str, Column]:
+def _expand_attempts(attempts: dict[str, Column]) -> dict[str, Column]:
     """Return a row for each attempt, where a row of the batched model stands for ``count`` of them."""
     counts = attempts.pop("count", None)
     if counts is None or not (counts > 1).any():

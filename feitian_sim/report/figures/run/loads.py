@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
-from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.confinement import join_inside
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.measures.incident import Timeline
 from feitian_sim.report.data.curves import RunCurves
@@ -59,7 +59,7 @@ class RunVariants(Variants):
         return super().describe_runs() if len(self._data.runs) > 1 else ""
 
     def _list_runs(self, point: Point) -> list[Path]:
-        return sorted(confined(self.folder, "runs", "baseline" if point == _BASELINE else "base").glob("run=*/DONE"))
+        return sorted(join_inside(self.folder, "runs", "baseline" if point == _BASELINE else "base").glob("run=*/DONE"))
 
 
 def adapt_to_run(draw: overlays.Figure) -> Callable[[RunData, float, bool], Drawing | Omitted]:

@@ -9,7 +9,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Column, Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held, over_runs
+from feitian_sim.report.data.series import Floats, hold_latest, over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
@@ -49,7 +49,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             for place, name in enumerate(names):
                 sampled = [of_run[name] for of_run in found if name in of_run]
                 if sampled:
-                    series = over_runs(times_s, [held(times, values, times_s) for times, values in sampled])
+                    series = over_runs(times_s, [hold_latest(times, values, times_s) for times, values in sampled])
                     largest = max(largest, series.largest)
                     panel.line(name or "machines", series, CYCLE[place])
             panel.axes.set_ylim(0, 100 * max(0.02, 1.08 * largest))

@@ -6,7 +6,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
@@ -24,7 +24,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         panel = builder.panel("queries", time_scale(data), Scale(1.0, ""), "queries")
         for label, (column, series_style) in _LINES.items():
-            series = held_over_runs([_summed(run, column) for run in data.runs])
+            series = hold_over_runs([_sum_over_projects(run, column) for run in data.runs])
             panel.line(label, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
@@ -32,7 +32,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("queries", "Queries of ODPS", caption + format_runs(data))
 
 
-def _summed(run: Tables, column: str) -> tuple[Floats, Floats]:
+def _sum_over_projects(run: Tables, column: str) -> tuple[Floats, Floats]:
     """Return the sample times, and ``column`` summed over all ODPS projects at each."""
     times_s, places = np.unique(run.column(_PROJECTS, "time_s"), return_inverse=True)
     return times_s, np.bincount(places, run.column(_PROJECTS, column)).astype(np.float64)

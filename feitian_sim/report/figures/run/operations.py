@@ -8,7 +8,7 @@ from feitian_sim.report.data.series import (
     Floats,
     Series,
     edges,
-    held_over_runs,
+    hold_over_runs,
 )
 from feitian_sim.report.figures.drawing.units import round_window_s
 
@@ -26,6 +26,6 @@ def byte_windows(data: RunData) -> Floats:
     return align_to_samples(data.runs[0], window_edges(data)) if data.runs else window_edges(data)
 
 
-def sampled(data: RunData, fact: str, column: str) -> Series:
+def read_sampled_series(data: RunData, fact: str, column: str) -> Series:
     """A sampled column over time."""
-    return held_over_runs([(run.column(fact, "time_s"), run.column(fact, column)) for run in data.runs])
+    return hold_over_runs([(run.column(fact, "time_s"), run.column(fact, column)) for run in data.runs])

@@ -7,7 +7,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import amount
-from feitian_sim.report.figures.run.operations import sampled
+from feitian_sim.report.figures.run.operations import read_sampled_series
 
 _SPACE = "oss.space"
 _BYTES = {
@@ -20,7 +20,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw the bytes that OSS stores over time."""
     if not any(run.count(_SPACE) for run in data.runs):
         return Omitted("there is no object store: there is no oss.space")
-    curves = {label: sampled(data, _SPACE, column) for label, (column, _) in _BYTES.items()}
+    curves = {label: read_sampled_series(data, _SPACE, column) for label, (column, _) in _BYTES.items()}
     scale = amount(max(series.largest for series in curves.values()))
     builder = FigureBuilder([2.0], width_in)
     with paper_style():

@@ -18,7 +18,7 @@ from feitian_sim.report.figures.drawing.style import (
 )
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale
-from feitian_sim.report.figures.run.traffic import growth, sampled_window_s
+from feitian_sim.report.figures.run.traffic import choose_sample_window_s, growth
 
 _ENERGY = "hardware.energy"
 _STYLES = {
@@ -32,7 +32,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """Draw power over time, with one line each for machines, disks and switches."""
     if not any(run.count(_ENERGY) for run in data.runs):
         return Omitted("energy was not sampled: there is no hardware.energy")
-    windows = edges(data.duration_s, sampled_window_s(data, _ENERGY))
+    windows = edges(data.duration_s, choose_sample_window_s(data, _ENERGY))
     builder = FigureBuilder([2.1], width_in)
     with paper_style():
         panel = builder.panel("power", time_scale(data), Scale(1.0, "kW"), "power")

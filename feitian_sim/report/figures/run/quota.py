@@ -7,7 +7,7 @@ from matplotlib.lines import Line2D
 
 from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Series, held_over_runs
+from feitian_sim.report.data.series import Series, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, MARK_GREY, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
@@ -56,7 +56,7 @@ def _groups(data: RunData) -> list[str]:
 
 def _series(data: RunData, group: str, column: str) -> Series:
     samples = [rows(run.columns(_QUOTA), group=group) for run in data.runs]
-    return held_over_runs([(run.get("time_s", np.zeros(0)), run.get(column, np.zeros(0))) for run in samples])
+    return hold_over_runs([(run.get("time_s", np.zeros(0)), run.get(column, np.zeros(0))) for run in samples])
 
 
 _CAPTION = "Each quota group's largest share of any resource. A share above the guarantee is borrowed."

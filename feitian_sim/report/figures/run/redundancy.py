@@ -6,7 +6,7 @@ import numpy as np
 
 from feitian_sim.report.data.redundancy_levels import RedundancyLevels, trace_redundancy
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Series, held, mean_over_runs
+from feitian_sim.report.data.series import Series, hold_latest, mean_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -75,7 +75,7 @@ def _is_coded(data: RunData) -> bool:
 
 def _chunks(runs: list[RedundancyLevels], level: int) -> Series:
     times_s = np.unique(np.concatenate([run.times_s for run in runs]))
-    chunks = [held(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s))), times_s) for run in runs]
+    chunks = [hold_latest(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s))), times_s) for run in runs]
     return mean_over_runs(times_s, chunks)
 
 

@@ -12,7 +12,7 @@ from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, O
 from feitian_sim.report.figures.drawing.style import DASHED, GREEN, PURPLE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
 from feitian_sim.report.figures.drawing.units import Scale, rate
-from feitian_sim.report.figures.run.operations import WINDOWS, sampled
+from feitian_sim.report.figures.run.operations import WINDOWS, read_sampled_series
 
 _RATE = SeriesStyle(GREEN, SOLID)
 _BACKLOG = SeriesStyle(VERMILLION, DASHED)
@@ -28,7 +28,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         return Omitted("nothing was repaired")
     windows = fit_bins(data.duration_s, WINDOWS, data.timeline.triggers)
     backlog = step_series(windows, [_backlog(run, windows) for run in data.runs])
-    running = sampled(data, "pangu.repair_queue", "running")
+    running = read_sampled_series(data, "pangu.repair_queue", "running")
     has_traffic = not is_about_pangu(data)
     builder = FigureBuilder([1.4, 1.4] if has_traffic else [2.0], width_in)
     with paper_style():

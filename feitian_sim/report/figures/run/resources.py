@@ -6,7 +6,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLACK,
@@ -48,7 +48,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel = builder.panel(name, time_scale(data), PERCENT, f"share of {resource}")
             largest = 0.0
             for column, (label, series_style) in _LEVELS.items():
-                series = held_over_runs([share(run, name, column) for run in data.runs])
+                series = hold_over_runs([share(run, name, column) for run in data.runs])
                 largest = max(largest, series.largest)
                 panel.line(label, series, series_style)
             peak = max(peak, largest)

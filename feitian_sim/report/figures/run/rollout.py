@@ -13,7 +13,7 @@ from feitian_sim.experiments.results.rollout_history import fact_rows
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.versions import version_numbers
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, held
+from feitian_sim.report.data.series import Floats, Series, hold_latest
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.spans import draw_instants
 from feitian_sim.report.figures.drawing.style import (
@@ -83,14 +83,14 @@ def _modules(run: Tables) -> dict[str, _Running]:
             of_module.setdefault(running.get(process, first[role]["version"]), []).append((row["time_s"], -1))
             of_module.setdefault(version, []).append((row["time_s"], 1))
             running[process] = version
-    return {module: {version: _summed(found) for version, found in steps[module].items()} for module in changed}
+    return {module: {version: _accumulate_steps(found) for version, found in steps[module].items()} for module in changed}
 
 
 def _module(role: str) -> str:
     return role.partition(".")[0]
 
 
-def _summed(steps: list[tuple[float, int]]) -> tuple[Floats, Floats]:
+def _accumulate_steps(steps: list[tuple[float, int]]) -> tuple[Floats, Floats]:
     times_s, changes = np.array(steps, dtype=np.float64).T
     return times_s, np.cumsum(changes)
 
@@ -105,7 +105,7 @@ def _versions_panel(builder: FigureBuilder, data: RunData, modules: Mapping[str,
     colours = {version: _COLOURS[place % len(_COLOURS)] for place, version in enumerate(versions)}
     for place, (module, running) in enumerate(modules.items(), start=1):
         times_s = np.unique(np.concatenate([times_s for times_s, _ in running.values()] + [[data.duration_s]]))
-        count = {version: held(*changes, times_s) for version, changes in running.items()}
+        count = {version: hold_latest(*changes, times_s) for version, changes in running.items()}
         whole, level = sum(count.values()), np.full(len(times_s), float(len(modules) - place))
         for version in reversed([listed for listed in versions if listed in running]):
             top = level + _FILLED * count[version] / whole
@@ -125,4 +125,4 @@ def _offline(run: Tables) -> Series:
     """The number of offline machines, which rollouts skip."""
     changes = [(row["time_s"], 1) for row in fact_rows(run, "dayu.node_offline")]
     changes += [(row["time_s"], -1) for row in fact_rows(run, "dayu.node_back")]
-    return Series(*_summed([(0.0, 0), *sorted(changes), (run.duration_s, 0)]))
+    return Series(*_accumulate_steps([(0.0, 0), *sorted(changes), (run.duration_s, 0)]))

@@ -6,7 +6,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, held_over_runs
+from feitian_sim.report.data.series import Floats, hold_over_runs
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import (
     BLUE,
@@ -38,7 +38,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     with paper_style():
         panel = builder.panel("partitions", time_scale(data), Scale(1.0, ""), "partitions")
         for name, (steps, series_style) in _PARTITIONS.items():
-            series = held_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
+            series = hold_over_runs([_levels(run, steps) for run in data.runs], (0.0, data.duration_s))
             if series.largest:
                 panel.line(name, series, series_style, steps=True)
         panel.axes.set_ylim(bottom=0)

@@ -16,7 +16,7 @@ from feitian_sim.kernel.measures.metric import Durations, Metric
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.curves import SHARES
 from feitian_sim.report.data.run_data import read_scenario
-from feitian_sim.report.data.series import Floats, Series, thinned
+from feitian_sim.report.data.series import Floats, Series, downsample_curve
 from feitian_sim.report.data.variants import Variants
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted
 from feitian_sim.report.figures.drawing.style import paper_style
@@ -106,7 +106,7 @@ def _pool(runs: Sequence[_Sample]) -> _Sample:
 
 def _sort_and_thin(values: Floats, counts: Floats, total_count: int) -> _Sample:
     order = np.argsort(values, kind="stable")
-    kept, cumulative = thinned(values[order], np.cumsum(counts[order]))
+    kept, cumulative = downsample_curve(values[order], np.cumsum(counts[order]))
     return _Sample(kept, np.diff(cumulative, prepend=0.0), total_count)
 
 

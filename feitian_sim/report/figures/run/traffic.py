@@ -9,7 +9,7 @@ import numpy as np
 from feitian_sim.kernel.measures.metric import Column, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, held, step_series
+from feitian_sim.report.data.series import Floats, Series, hold_latest, step_series
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import CYCLE, paper_style
 from feitian_sim.report.figures.drawing.time_axis import draw_timeline, format_runs, time_scale
@@ -60,12 +60,12 @@ def _rate(table: Mapping[str, Column], values: Mapping[str, object], column: str
         return np.zeros(len(windows) - 1)
     # A counter has no samples until its first use: it was 0 whenever others were sampled before that.
     times_s = np.union1d(0.0, table["time_s"])
-    totals = held(samples["time_s"], samples[column], times_s)
+    totals = hold_latest(samples["time_s"], samples[column], times_s)
     rates: Floats = np.diff(np.interp(windows, times_s, totals)) / np.diff(windows)
     return rates
 
 
-def sampled_window_s(data: RunData, kind: str) -> float:
+def choose_sample_window_s(data: RunData, kind: str) -> float:
     """Return the window width for samples of ``kind``, which is at least the sampling interval."""
     times_s = np.unique(data.runs[0].columns(kind).get("time_s", np.zeros(0)))
     sampled_s = float(np.median(np.diff(times_s))) if len(times_s) > 1 else data.duration_s

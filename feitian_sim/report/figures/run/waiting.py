@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.report.data.run_data import RunData
-from feitian_sim.report.data.series import Floats, Series, thinned
+from feitian_sim.report.data.series import Floats, Series, downsample_curve
 from feitian_sim.report.figures.drawing.builder import PLAIN, Drawing, FigureBuilder, Omitted
 from feitian_sim.report.figures.drawing.style import BLUE, DASHED, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, latency
@@ -46,7 +46,7 @@ def _times(data: RunData, column: str) -> Floats:
 def _longer(times_s: Floats) -> Series:
     ordered = np.sort(times_s)[:-_FEWEST]
     longer = 1.0 - np.arange(1, len(ordered) + 1) / len(times_s)
-    return Series(*thinned(ordered, longer))
+    return Series(*downsample_curve(ordered, longer))
 
 
 _CAPTION = "Share of the requests that waited, or were served, for longer than a given time."

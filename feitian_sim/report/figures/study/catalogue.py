@@ -26,7 +26,7 @@ _Figure = Callable[[Any, Layout], Drawing | Omitted]
 _Figures = Mapping[str, _Figure]
 
 
-def _showing(draw: _Figure, *names: str) -> _Figure:
+def _omit_if_withheld(draw: _Figure, *names: str) -> _Figure:
     """Return a figure that is omitted if a shown run withholds a load or one of the values ``names``."""
 
     def draw_reported(variants: Any, layout: Layout) -> Drawing | Omitted:
@@ -42,16 +42,16 @@ def _showing(draw: _Figure, *names: str) -> _Figure:
 
 OVERLAYS: _Figures = {
     "recovery": recovery.draw,
-    "throughput": _showing(overlays.draw_throughput, *THROUGHPUTS),
-    "latency": _showing(overlays.draw_latency, *LATENCIES),
-    "latency-throughput": _showing(overlays.draw_latency_throughput, *LATENCIES),
-    "latency-cdf": _showing(overlays.draw_latency_cdf, *LATENCIES),
-    "latency-tail": _showing(overlays.draw_latency_tail, *LATENCIES),
+    "throughput": _omit_if_withheld(overlays.draw_throughput, *THROUGHPUTS),
+    "latency": _omit_if_withheld(overlays.draw_latency, *LATENCIES),
+    "latency-throughput": _omit_if_withheld(overlays.draw_latency_throughput, *LATENCIES),
+    "latency-cdf": _omit_if_withheld(overlays.draw_latency_cdf, *LATENCIES),
+    "latency-tail": _omit_if_withheld(overlays.draw_latency_tail, *LATENCIES),
     "cdf": shown_distributions.draw,
     "completion": overlays.draw_completion,
     "job-transfers": overlays.draw_job_transfers,
     "utilization": overlays.draw_utilization,
-    "recovery-curves": _showing(overlays.draw_repair_times, *REPAIR_TIMES),
+    "recovery-curves": _omit_if_withheld(overlays.draw_repair_times, *REPAIR_TIMES),
     "plugin-metrics": overlays.draw_plugin_metrics,
 }
 #: These show all conditions of a comparison, unless one is chosen.

@@ -176,7 +176,7 @@ class _Variant(RunData):
     @cached_property
     def runs(self) -> tuple[Tables, ...]:
         """The finished runs of the variant."""
-        return self.finished(self._path)
+        return self.list_finished_runs(self._path)
 
 
 def draw_metric_pairs(compared: Compared, layout: Layout) -> Drawing | Omitted:

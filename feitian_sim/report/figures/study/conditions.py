@@ -14,7 +14,7 @@ from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.phrases import capitalize
 from feitian_sim.kernel.measures.shortfall import find_shortfall
 from feitian_sim.report.data.redundancy_levels import trace_redundancy
-from feitian_sim.report.data.series import Series, held
+from feitian_sim.report.data.series import Series, hold_latest
 from feitian_sim.report.figures.drawing.builder import Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.figures.drawing.style import paper_style
 from feitian_sim.report.figures.drawing.units import PERCENT, run_time, scale_of
@@ -158,7 +158,7 @@ def _draw_recovery_panel(builder: FigureBuilder, compared: Compared, name: str, 
     curves = {}
     for point, runs in recovery.traces.items():
         times_s = np.linspace(0, min(end_s, *(run.known_until_s for run in runs)), _POINTS)
-        curves[point] = Series(times_s, np.mean([held(run.steps.x, run.steps.y, times_s) for run in runs], axis=0))
+        curves[point] = Series(times_s, np.mean([hold_latest(run.steps.x, run.steps.y, times_s) for run in runs], axis=0))
     largest = max(series.largest for series in curves.values())
     panel = builder.panel(name, run_time(end_s), scale_of(recovery.unit, largest), recovery.label)
     _draw_lines(panel, compared, curves)

@@ -62,12 +62,12 @@ def with_few_variants(draw: Figure) -> Figure:
     """Omit a figure, before any facts are read, if its lines would be indistinguishable."""
 
     @wraps(draw)
-    def checked(variants: Variants, layout: Layout) -> Drawing | Omitted:
+    def draw_unless_too_many(variants: Variants, layout: Layout) -> Drawing | Omitted:
         if (count := len(variants.shown)) > len(VARIANTS):
             return Omitted(f"{count} variants are too many lines: choose up to {len(VARIANTS)} with plot(variants=...)")
         return draw(variants, layout)
 
-    return checked
+    return draw_unless_too_many
 
 
 def _collect(variants: Variants, read: Callable[[RunCurves], Mapping[str, Curve]]) -> dict[str, dict[Point, list[Curve]]]:
