@@ -43,9 +43,9 @@ def dayu_command(ctx: click.Context) -> None:
     ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
 
 
-_of_scenario = options.combined(options.overrides, options.data, options.as_json)
+_of_scenario = options.combine_options(options.overrides, options.data, options.as_json)
 _output = options.output("Folder for the rollout folder, <name>.rollout.")
-_of_run = options.combined(options.quiet, options.no_figures)
+_of_run = options.combine_options(options.quiet, options.no_figures)
 
 
 def _draw(folder: Path) -> list[Path]:
@@ -229,7 +229,7 @@ def serve_command(
 
     source, render, token = Source(file, overrides, data, output), None if no_figures else _draw, server.new_token()
     # The port first: the run to the first gate may take long.
-    with server.listening(port) as opened:
+    with server.listen_on_loopback(port) as opened:
         found = _simulate_with_progress(quiet, partial(resume_or_start, source, render))
         running = server.server_on(opened, server.application(source, render, token))
         address = f"http://{server.HOST}:{running.port}/"
@@ -327,7 +327,7 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
     Successful package deliveries are omitted.
     """
     from feitian_sim.dayu.plan import PACKAGE
-    from feitian_sim.experiments.results.rollout_history import reached
+    from feitian_sim.experiments.results.rollout_history import format_upgraded_count
 
     shown = [batch for batch in rollout.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     for (role, version, verdict, found), same in groupby(
@@ -340,7 +340,7 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
             role,
             version,
             str(len(batches)),
-            machines[0] if len(machines) == batches[0].installed == 1 else reached(batches),
+            machines[0] if len(machines) == batches[0].installed == 1 else format_upgraded_count(batches),
             quantity(batches[0].ordered_s, "s"),
             "-" if last is None else quantity(last, "s"),
             f"{verdict}: {found}" if found else verdict,

@@ -1,8 +1,8 @@
 """Path confinement: the only module of ``experiments``, ``report`` and ``cli`` that writes or deletes files.
 
 A results folder may come from someone else, so neither its entries nor the names in its files are trusted.
-:func:`join_inside` decides whether a path is inside a folder, and every other function here calls it. The ``root`` that the
-functions take is the user's choice and may be, or lead through, a symbolic link; nothing below it may.
+:func:`join_inside` decides whether a path is inside a folder, and every other function here calls it. The ``root`` that
+the functions take is the user's choice and may be, or lead through, a symbolic link; nothing below it may.
 
 A reader calls :func:`check_tree` once when it opens a folder, and :func:`join_inside` for each name that it takes from a
 file. A file is never written in place, so a hard link cannot carry a write out of the folder. A process that modifies
