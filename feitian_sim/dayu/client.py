@@ -38,18 +38,18 @@ class DayuClient:
     def _attempt(self, command: object, on_reply: OnReply, on_error: OnError, *, is_redirected: bool = False) -> None:
         """Call one master. Follow only one redirect: during an election, masters may redirect to each other."""
 
-        def replied(reply: Any) -> None:
+        def on_master_reply(reply: Any) -> None:
             if not isinstance(reply, Elsewhere):
                 on_reply(reply)
             elif reply.address and reply.address != self._address and not is_redirected:
                 self._address = reply.address
                 self._attempt(command, on_reply, on_error, is_redirected=True)
             else:
-                failed(CallError("remote", self._address, "not the leader"))
+                on_master_error(CallError("remote", self._address, "not the leader"))
 
-        def failed(error: CallError) -> None:
+        def on_master_error(error: CallError) -> None:
             place = self._masters.index(self._address)
             self._address = self._masters[(place + 1) % len(self._masters)]
             on_error(error)
 
-        self._endpoint.call(self._address, command, _CALL_NS, replied, failed)
+        self._endpoint.call(self._address, command, _CALL_NS, on_master_reply, on_master_error)

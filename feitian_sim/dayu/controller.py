@@ -28,7 +28,7 @@ from feitian_sim.dayu.database import (
 )
 from feitian_sim.dayu.disruption_budget import DisruptionBudget
 from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateEvaluated, GateWaits, RestartDeferred
-from feitian_sim.dayu.gates import BatchHealth, Gate, Soak, concerning
+from feitian_sim.dayu.gates import BatchHealth, Gate, Soak, select_alarms
 from feitian_sim.dayu.messages import Action, GetProcessState, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.moves import MachineMoves, Operators
 from feitian_sim.dayu.plan import PACKAGE, Role, max_concurrent
@@ -111,12 +111,12 @@ class Controller:
         rollout = database.rollout
         for role in () if self._is_initial_deployment else database.roles:
             for machine in role.machines:
-                is_upgraded = database.installed(machine, role.name) not in ("", self._config.version)
+                is_upgraded = database.get_installed(machine, role.name) not in ("", self._config.version)
                 is_in_rollout = rollout is not None and rollout.batch.role == role.name
                 if (
                     (is_upgraded or is_in_rollout)
                     and not database.is_leaving(machine)
-                    and role.name not in database.missing(machine)
+                    and role.name not in database.list_missing(machine)
                 ):
                     self._operators.vacate(machine, role.name, noop, is_back=True)
 
@@ -134,13 +134,13 @@ class Controller:
         if rollout is None or rollout.is_paused:
             return
         if not rollout.ordered:
-            self._once(rollout, "order", self._choose)
+            self._start_once(rollout, "order", self._choose)
         elif self._database.is_batch_done():
-            self._once(rollout, "gate", self._soak)
+            self._start_once(rollout, "gate", self._soak)
         elif rollout.failures and not rollout.rollback_reason and rollout.what != "deploy":
-            self._once(rollout, "failed", self._evaluate_failures)
+            self._start_once(rollout, "failed", self._evaluate_failures)
 
-    def _once(self, rollout: Rollout, step: str, start: Callable[[Rollout], object]) -> None:
+    def _start_once(self, rollout: Rollout, step: str, start: Callable[[Rollout], object]) -> None:
         this = rollout.number, rollout.place, step
         if self._started != this:
             self._started = this
@@ -163,7 +163,7 @@ class Controller:
         if batch.count == len(batch.machines):
             lost = tuple([name for name in batch.machines if batch.is_canary and not database.is_in_service(name)])
             if lost and (spares := database.spare_canaries(len(lost))):
-                self._log.propose(ReplaceCanary(rollout.number, place, lost, spares), self._canary_replaced)
+                self._log.propose(ReplaceCanary(rollout.number, place, lost, spares), self._on_canary_replaced)
             else:
                 self._order(rollout, batch.machines)
             return
@@ -171,7 +171,9 @@ class Controller:
 
         def on_state(states: dict[str, ProcessState]) -> None:
             if self._is_at(rollout, place):
-                old = [server for server in batch.machines if self._database.wanted(server, role.name) != batch.version]
+                old = [
+                    server for server in batch.machines if self._database.get_desired(server, role.name) != batch.version
+                ]
                 # A drain may have moved the role away from a machine since the plan was made.
                 old = [server for server in old if server in states]
                 old.sort(key=lambda machine: (states[machine].serves, states[machine].leads))
@@ -181,7 +183,7 @@ class Controller:
 
         self._query_all(role, on_state)
 
-    def _canary_replaced(self, rejection: str) -> None:
+    def _on_canary_replaced(self, rejection: str) -> None:
         if not rejection:
             self._started = None
             self.check()
@@ -195,11 +197,11 @@ class Controller:
             if len(states) == len(role.machines):
                 then(states)
 
-        def silent(machine: str, _: CallError) -> None:
+        def on_silence(machine: str, _: CallError) -> None:
             on_state(machine, _SILENT)
 
         for machine in role.machines:
-            self._query_one(machine, role.name, partial(on_state, machine), partial(silent, machine))
+            self._query_one(machine, role.name, partial(on_state, machine), partial(on_silence, machine))
 
     def _query_one(
         self, machine: str, role: str, then: Callable[[ProcessState], object], failed: Callable[[CallError], object]
@@ -209,16 +211,16 @@ class Controller:
     def _order(self, rollout: Rollout, machines: tuple[str, ...]) -> None:
         if not machines:
             # All have this version from a rollout that was stopped.
-            self._pass(rollout, rollout.place, requested=False)
+            self._pass_gate(rollout, rollout.place, requested=False)
             return
 
-        def ordered(rejection: str) -> None:
+        def on_ordered(rejection: str) -> None:
             if not rejection:
                 for machine in machines:
                     self._reconcile(machine)
                 self.check()
 
-        self._log.propose(StartBatch(rollout.number, rollout.place, machines), ordered)
+        self._log.propose(StartBatch(rollout.number, rollout.place, machines), on_ordered)
 
     # Reconciling the machines
 
@@ -249,7 +251,7 @@ class Controller:
             del self._reconciling[machine]
             self.check()
             return
-        missing = self._database.missing(machine)
+        missing = self._database.list_missing(machine)
         if not missing:
             del self._reconciling[machine]
             self._note_back(machine)
@@ -258,7 +260,7 @@ class Controller:
             return
         role = missing[0]
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             silent_ns = self._sim.now - since_ns
             if silent_ns >= self._config.node_timeout and machine not in self._database.away:
                 self._log.propose(RecordOffline(machine, since_ns), lambda _: self.check())
@@ -266,18 +268,18 @@ class Controller:
             pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.node_timeout)
             self._process.later(pause_ns, self._install_next, machine, since_ns)
 
-        def answered(_: ProcessState) -> None:
+        def on_state(_: ProcessState) -> None:
             if self._stops_nothing(machine, role):
                 self._install(machine, role)
             else:
                 self._budget.take(role, machine, partial(self._check_unavailable, machine, role))
 
         # Only a machine that answers takes a slot of the disruption budget, since others wait for that slot.
-        self._query_one(machine, role, answered, failed)
+        self._query_one(machine, role, on_state, on_error)
 
     def _stops_nothing(self, machine: str, role: str) -> bool:
         """Whether the install causes no downtime: a package, or a role that is new on this machine."""
-        return role.endswith(PACKAGE) or not self._database.installed(machine, role)
+        return role.endswith(PACKAGE) or not self._database.get_installed(machine, role)
 
     def _check_unavailable(self, machine: str, role: str) -> None:
         """Continue with a machine that holds a slot if ``max_unavailable`` permits. A batch shares one poll."""
@@ -300,7 +302,7 @@ class Controller:
         for machine in self._polling.pop(role):
             state = states.get(machine, _SILENT)
             is_stopped = state is not _SILENT and not state.serves
-            is_unchanged = database.installed(machine, role) == database.wanted(machine, role)
+            is_unchanged = database.get_installed(machine, role) == database.get_desired(machine, role)
             if is_stopped or is_unchanged or len({*down, *admitted, machine}) <= maximum:
                 admitted[machine] = None
                 self._may_stop(machine, role)
@@ -312,7 +314,7 @@ class Controller:
     def _counts_as_down(self, machine: str, role: str, state: ProcessState) -> bool:
         """Whether a process counts against ``max_unavailable``: it should serve, and does not."""
         database = self._database
-        if state.serves or machine in database.out or not database.installed(machine, role):
+        if state.serves or machine in database.out or not database.get_installed(machine, role):
             return False
         # A rollback must not wait for the broken processes that it has yet to repair.
         return state is _SILENT or database.rollout is None or not database.rollout.rollback_reason
@@ -355,20 +357,20 @@ class Controller:
             self._sim.emit(BatchWaits(rollout.number, rollout.place, role, serving, majority))
 
     def _install(self, machine: str, role: str) -> None:
-        version, has_slot = self._database.wanted(machine, role), not self._stops_nothing(machine, role)
+        version, has_slot = self._database.get_desired(machine, role), not self._stops_nothing(machine, role)
 
-        def ended(reply: InstallEnded) -> None:
+        def on_install_ended(reply: InstallEnded) -> None:
             # The end of an upgrade must not undo the operator's drain.
             if has_slot and not self._database.is_leaving(machine):
                 self._operators.vacate(machine, role, noop, is_back=True)
             note = RecordInstalled(machine, role, version, reply.error)
-            self._log.propose(note, partial(noted, reply.error))
+            self._log.propose(note, partial(on_recorded, reply.error))
 
-        def noted(error: str, _: str) -> None:
+        def on_recorded(error: str, _: str) -> None:
             self.check()
             advance(self._config.retry if error else 0)
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             if has_slot:
                 self._process.later(self._config.retry, self._resume_install, machine, role, self._sim.now)
             else:
@@ -383,7 +385,7 @@ class Controller:
         def install() -> None:
             if not self._is_over:
                 order = Install(self._log.epoch, role, version)
-                self._process.endpoint.call(node_at(machine), order, _INSTALL_NS, ended, failed)
+                self._process.endpoint.call(node_at(machine), order, _INSTALL_NS, on_install_ended, on_error)
 
         if has_slot:
             self._operators.vacate(machine, role, install)
@@ -402,7 +404,7 @@ class Controller:
             self._release_slot(machine, role, self._config.retry)
             self.check()
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             if self._sim.now - since_ns < self._config.node_timeout:
                 self._process.later(self._config.retry, self._resume_install, machine, role, since_ns)
             elif machine in self._database.away:
@@ -410,10 +412,10 @@ class Controller:
             else:
                 self._log.propose(RecordOffline(machine, since_ns), give_up)
 
-        if self._database.is_off(machine) or role not in self._database.missing(machine):
+        if self._database.is_off(machine) or role not in self._database.list_missing(machine):
             give_up()
         else:
-            self._query_one(machine, role, lambda _: self._may_stop(machine, role), failed)
+            self._query_one(machine, role, lambda _: self._may_stop(machine, role), on_error)
 
     def _release_slot(self, machine: str, role: str, pause_ns: int) -> None:
         """Release the machine's disruption budget slot; after a pause, upgrade its next outdated role."""
@@ -443,17 +445,19 @@ class Controller:
         """
         batch, place, database = rollout.batch, rollout.place, self._database
         if not batch.soak_ns or rollout.rollback_reason:
-            self._pass(rollout, place, requested=False)
+            self._pass_gate(rollout, place, requested=False)
         elif all(machine in database.away or database.is_off(machine) for machine in rollout.ordered):
-            self._batch_lost(rollout, place)
+            self._on_batch_lost(rollout, place)
         else:
-            soak = Soak(self._soaking_machines(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
+            soak = Soak(self._list_soaking_machines(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
             self._process.later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
 
-    def _soaking_machines(self, rollout: Rollout) -> tuple[str, ...]:
+    def _list_soaking_machines(self, rollout: Rollout) -> tuple[str, ...]:
         """The machines of the batch that are in service and have installed its version."""
         batch, database = rollout.batch, self._database
-        installed = [machine for machine in rollout.ordered if database.installed(machine, batch.role) == batch.version]
+        installed = [
+            machine for machine in rollout.ordered if database.get_installed(machine, batch.role) == batch.version
+        ]
         return tuple([machine for machine in installed if database.is_in_service(machine)])
 
     def _is_at_batch(self, rollout: Rollout, place: int) -> bool:
@@ -470,28 +474,28 @@ class Controller:
         is_needed = partial(self._is_at_batch, rollout, place)
         if not is_needed():
             return
-        role, machines = rollout.batch.role, self._soaking_machines(rollout)
+        role, machines = rollout.batch.role, self._list_soaking_machines(rollout)
 
-        def monitored(reply: AlarmsFiring) -> None:
+        def on_alarms(reply: AlarmsFiring) -> None:
             if not is_needed():
                 return
-            if alarms := concerning(reply.alarms, role, self._database.list_upgraded(), rollout.started_ns):
+            if alarms := select_alarms(reply.alarms, role, self._database.list_upgraded(), rollout.started_ns):
                 self._decide(rollout, place, format_list(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
             elif machines:
-                self._query_all(replace(self._database.role(role), machines=machines), partial(probed, reply))
+                self._query_all(replace(self._database.role(role), machines=machines), partial(on_states, reply))
             else:
-                probed(reply, {})
+                on_states(reply, {})
 
-        def probed(reply: AlarmsFiring, states: dict[str, ProcessState]) -> None:
+        def on_states(reply: AlarmsFiring, states: dict[str, ProcessState]) -> None:
             if is_needed():
                 answers = {machine: states[machine] for machine in machines if states[machine] is not _SILENT}
                 self._evaluate(rollout, place, soak, soak.observe(self._sim.now, answers, reply.unmonitored), reported)
 
-        self._gate.query(self._process.owner, machines, monitored, is_needed)
+        self._gate.query(self._process.owner, machines, on_alarms, is_needed)
 
     def _evaluate(self, rollout: Rollout, place: int, soak: Soak, evidence: BatchHealth, reported: str) -> None:
         if evidence.state == "lost":
-            self._batch_lost(rollout, place)
+            self._on_batch_lost(rollout, place)
         elif evidence.state != "pending":
             self._decide(rollout, place, evidence.reason)
         else:
@@ -502,11 +506,11 @@ class Controller:
             pause_ns = self._config.retry if ready_ns is None else ready_ns - now_ns
             self._process.later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
 
-    def _batch_lost(self, rollout: Rollout, place: int) -> None:
+    def _on_batch_lost(self, rollout: Rollout, place: int) -> None:
         """Handle a batch whose machines are all unavailable: replace the canaries, or skip a non-canary gate."""
         database, role = self._database, rollout.batch.role
         if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
-            self._pass(rollout, place, requested=False)
+            self._pass_gate(rollout, place, requested=False)
         elif spares := database.spare_canaries(len(rollout.ordered)):
             self._log.propose(ReplaceCanary(rollout.number, place, rollout.ordered, spares), lambda _: self.check())
         else:
@@ -531,11 +535,11 @@ class Controller:
         verdict, requested = decision.verdict, decision.by_operator
         self._sim.emit(GateEvaluated(rollout.number, place, verdict, found))
         if verdict == "go":
-            self._pass(rollout, place, requested=requested)
+            self._pass_gate(rollout, place, requested=requested)
         else:
             self.steer(verdict, found or "the operator's answer", place, requested=requested)
 
-    def _pass(self, rollout: Rollout, place: int, *, requested: bool) -> None:
+    def _pass_gate(self, rollout: Rollout, place: int, *, requested: bool) -> None:
         self._log.propose(PassGate(rollout.number, place, requested), lambda _: self.check())
 
     def steer(
@@ -554,9 +558,9 @@ class Controller:
             self._log.propose(RejectOrder(order, "no rollout is in progress"), then)
             return
 
-        def steered(rejection: str) -> None:
+        def on_steered(rejection: str) -> None:
             self._started = None
             self.check()
             then(rejection)
 
-        self._log.propose(ControlRollout(rollout.number, action, reason, place, requested, order), steered)
+        self._log.propose(ControlRollout(rollout.number, action, reason, place, requested, order), on_steered)

@@ -195,7 +195,7 @@ class Ended:
     reason: str
 
 
-def _with(batch: Batch, machines: Sequence[str]) -> Batch:
+def _replace_machines(batch: Batch, machines: Sequence[str]) -> Batch:
     return replace(batch, machines=tuple(machines), count=len(machines))
 
 
@@ -238,17 +238,17 @@ class Database:
 
     # Queries
 
-    def installed(self, machine: str, role: str) -> str:
+    def get_installed(self, machine: str, role: str) -> str:
         """The version that a machine runs; empty if none."""
         found = self._installed.get((machine, role))
-        return self._at_first(machine, role) if found is None else found
+        return self._get_initial_version(machine, role) if found is None else found
 
-    def wanted(self, machine: str, role: str) -> str:
+    def get_desired(self, machine: str, role: str) -> str:
         """The version that a machine should run; empty if none."""
         found = self._wanted.get((machine, role))
-        return self._at_first(machine, role) if found is None else found
+        return self._get_initial_version(machine, role) if found is None else found
 
-    def _at_first(self, machine: str, role: str) -> str:
+    def _get_initial_version(self, machine: str, role: str) -> str:
         has_it = machine not in self._bare or role.partition(".")[0] in BASE
         return self.initial if has_it else ""
 
@@ -260,7 +260,7 @@ class Database:
         """Return a module's version as of the last completed rollout."""
         return self.versions.get(module, self.initial)
 
-    def missing(self, machine: str) -> tuple[str, ...]:
+    def list_missing(self, machine: str) -> tuple[str, ...]:
         """Return the roles whose desired version the machine has not yet confirmed, in installation order.
 
         The running version of such a role is unknown, because the machine may be executing a superseded command.
@@ -282,7 +282,7 @@ class Database:
         assert rollout is not None, "there is a rollout"
         role = rollout.batch.role
         return all(
-            machine in self.away or self.is_off(machine) or role not in self.missing(machine)
+            machine in self.away or self.is_off(machine) or role not in self.list_missing(machine)
             for machine in rollout.ordered
         )
 
@@ -398,12 +398,19 @@ class Database:
         if self.role(canary.role).is_group:
             batches = [canary, replace(later[0], soak_ns=canary.soak_ns, is_canary=canary.is_canary), *later[1:]]
         else:
-            kept = [_with(batch, [name for name in batch.machines if name not in command.spares]) for batch in later]
+            kept = [
+                _replace_machines(batch, [name for name in batch.machines if name not in command.spares])
+                for batch in later
+            ]
             if rollout.ordered:
-                batches = [canary, _with(canary, command.spares), *kept]
+                batches = [canary, _replace_machines(canary, command.spares), *kept]
             else:
                 machines = [*[name for name in canary.machines if name not in command.lost], *command.spares]
-                batches = [_with(canary, machines), *kept, *[_with(later[-1], [name]) for name in command.lost]]
+                batches = [
+                    _replace_machines(canary, machines),
+                    *kept,
+                    *[_replace_machines(later[-1], [name]) for name in command.lost],
+                ]
         rollout.batches = (*past, *[batch for batch in batches if batch.machines], *other_roles)
         if rollout.ordered:
             self._advance(rollout)
@@ -427,7 +434,7 @@ class Database:
             for role in self.roles if command.move == "add" else ():
                 if machine in role.machines:
                     # A rollout may have changed its desired version while it was absent.
-                    self._want(machine, role.name, self.wanted(machine, role.name) or self.version(role.module))
+                    self._want(machine, role.name, self.get_desired(machine, role.name) or self.version(role.module))
         return ""
 
     def _place(self, command: PlaceRole) -> str:
@@ -462,11 +469,11 @@ class Database:
     def _want(self, machine: str, role: str, version: str) -> None:
         self._wanted[machine, role] = version
         # Roles are installed in the order of request: later ones may depend on earlier ones.
-        if role not in self.missing(machine):
-            self._missing[machine] = (*self.missing(machine), role)
+        if role not in self.list_missing(machine):
+            self._missing[machine] = (*self.list_missing(machine), role)
 
     def _clear_outdated(self, machine: str, role: str) -> None:
-        others = tuple([name for name in self.missing(machine) if name != role])
+        others = tuple([name for name in self.list_missing(machine) if name != role])
         if others:
             self._missing[machine] = others
         else:
@@ -505,11 +512,11 @@ class Database:
                 rollout.rollback_reason = command.reason
                 rollout.is_paused = False
                 # Only the batches after the current one are replaced, so that each keeps its number.
-                rollout.batches = (*rollout.batches[: rollout.place + 1], *self._rollback_batches(rollout))
+                rollout.batches = (*rollout.batches[: rollout.place + 1], *self._plan_rollback(rollout))
                 self._advance(rollout)
         return ""
 
-    def _rollback_batches(self, rollout: Rollout) -> tuple[Batch, ...]:
+    def _plan_rollback(self, rollout: Rollout) -> tuple[Batch, ...]:
         """The rollback batches: they restore the previous versions on all touched machines, in reverse order."""
         return tuple(
             Batch(batch.role, self.version(batch.role.partition(".")[0]), machines, len(machines), 0)

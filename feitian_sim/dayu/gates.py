@@ -27,7 +27,7 @@ _CALL_NS = 5 * SECOND
 _MAX_INTERRUPTIONS = 3
 
 
-def concerning(alarms: Iterable[Alarm], role: str, machines: Collection[str], since_ns: int) -> list[Alarm]:
+def select_alarms(alarms: Iterable[Alarm], role: str, machines: Collection[str], since_ns: int) -> list[Alarm]:
     """Alarms on this role or these machines that fired since the rollout started."""
     return [alarm for alarm in alarms if alarm.fired_ns >= since_ns and _is_about(alarm.subject, role, machines)]
 
@@ -68,10 +68,10 @@ class Gate:
             attempts += 1
             finder.call(ListAlarms(machines), _CALL_NS, on_reply, on_error)
 
-        def answered(reply: AlarmsFiring) -> None:
+        def on_alarms(reply: AlarmsFiring) -> None:
             done(reply if attempts == 1 else AlarmsFiring(reply.alarms, machines))
 
-        send_until_answered(owner, call, self._retry_ns, answered, is_needed=is_needed)
+        send_until_answered(owner, call, self._retry_ns, on_alarms, is_needed=is_needed)
 
 
 @record

@@ -105,30 +105,30 @@ class VersionsAreInstalled(Invariant):
         self.strategy = fact
 
     @on("dayu.pause_changed", "dayu.rollout_ended")
-    def _steered(self, now_ns: int, fact: facts.PauseChanged | facts.RolloutEnded) -> None:
+    def _on_rollout_steered(self, now_ns: int, fact: facts.PauseChanged | facts.RolloutEnded) -> None:
         self.is_paused, self.steered_ns = getattr(fact, "is_paused", False), now_ns
 
     @on("dayu.role_known")
-    def _known(self, now_ns: int, fact: facts.RoleKnown) -> None:
+    def _on_role_known(self, now_ns: int, fact: facts.RoleKnown) -> None:
         self.roles[fact.role] = fact
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self.crashed[fact.machine] = None
 
     @on("hardware.machine_restarted")
-    def _restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
+    def _on_machine_restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
         self.crashed.pop(fact.machine, None)
 
     @on("dayu.batch_started")
-    def _on_batch(self, now_ns: int, fact: facts.BatchStarted) -> None:
+    def _on_batch_started(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self._current = fact
         for machine in fact.machines.split():
             self._batches[machine, fact.role] = fact
             self.skipped.pop((machine, fact.role), None)
 
     @on("hardware.machine_switched_on")
-    def _joined(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
+    def _on_machine_switched_on(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
         for role in self.roles:
             batch = self._batches.get((fact.machine, role))
             if batch is not None and not self._is_installing(batch, fact.machine):
@@ -143,15 +143,15 @@ class VersionsAreInstalled(Invariant):
         )
 
     @on("dayu.node_offline")
-    def _lost(self, now_ns: int, fact: facts.NodeOffline) -> None:
+    def _on_node_offline(self, now_ns: int, fact: facts.NodeOffline) -> None:
         self.away[fact.machine] = now_ns
 
     @on("dayu.node_back")
-    def _back(self, now_ns: int, fact: facts.NodeBack) -> None:
+    def _on_node_back(self, now_ns: int, fact: facts.NodeBack) -> None:
         self.away.pop(fact.machine, None)
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
+    def _on_process_stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         self.evaluated += 1
         process, text = (fact.machine, fact.role), f"{fact.role} on {fact.machine} was stopped for {fact.version}"
         if self.version(process) == fact.version and process not in self.down:
@@ -162,11 +162,11 @@ class VersionsAreInstalled(Invariant):
         self.stopped[process] = fact
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         self.down[fact.machine, fact.role] = now_ns
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
         process = (fact.machine, fact.role)
         is_known, before = process in self.running, self.version(process)
         stopped = self.stopped.pop(process, None)
@@ -183,7 +183,7 @@ class VersionsAreInstalled(Invariant):
                 self.violate(now_ns, f"{text}, and was not stopped for it")
 
     @on("hardware.machine_switched_off")
-    def _removed(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
         for process in [key for key in self.running if key[0] == fact.machine]:
             del self.running[process]
             self.stopped.pop(process, None)
@@ -213,14 +213,14 @@ class DisruptionBudgetIsKept(_RolloutInvariant):
         self._successors: dict[str, str] = {}
 
     @on("nuwa.server_replaced")
-    def _replaced(self, now_ns: int, fact: nuwa_facts.ServerReplaced) -> None:
+    def _on_server_replaced(self, now_ns: int, fact: nuwa_facts.ServerReplaced) -> None:
         if fact.leaving and fact.joining:
             leaving, joining = (address.partition("//")[2].rpartition(":")[0] for address in (fact.leaving, fact.joining))
             earlier = {first: joining for first, last in self._successors.items() if last == leaving}
             self._successors = {leaving: joining} | self._successors | earlier
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
+    def _on_process_stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         installed, role = self._installed, self._installed.roles[fact.role]
         self.evaluated += 1
         successors = self._successors if fact.role == _NUWA_SERVER else {}
@@ -288,7 +288,7 @@ class GatesAreKept(_RolloutInvariant):
         self._unregistered: dict[str, None] = {}
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
         if fact.role == _CHUNK_SERVER and now_ns:
             self._unregistered[fact.machine] = None
 
@@ -297,14 +297,14 @@ class GatesAreKept(_RolloutInvariant):
         self._unregistered.pop(fact.server, None)
 
     @on("dayu.installed")
-    def _done(self, now_ns: int, fact: facts.Installed) -> None:
+    def _on_installed(self, now_ns: int, fact: facts.Installed) -> None:
         if fact.role == _CHUNK_SERVER and not fact.error and fact.machine in self._unregistered:
             self.violate(
                 now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it"
             )
 
     @on("dayu.node_offline")
-    def _left(self, now_ns: int, fact: facts.NodeOffline) -> None:
+    def _on_node_offline(self, now_ns: int, fact: facts.NodeOffline) -> None:
         if self._away:
             self._away[next(reversed(self._away))].append(fact.machine)
 
@@ -313,7 +313,7 @@ class GatesAreKept(_RolloutInvariant):
         self._is_opened = fact.verdict == "pause"
 
     @on("dayu.batch_started")
-    def _next(self, now_ns: int, fact: facts.BatchStarted) -> None:
+    def _on_batch_started(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self.evaluated += 1
         text = f"batch {fact.place} of rollout {fact.rollout} was ordered"
         key = (fact.rollout, fact.place)
@@ -355,11 +355,11 @@ class VersionsAreCompatible(_RolloutInvariant):
         self._needs: list[facts.ReleaseNeeds] = []
 
     @on("dayu.release_needs")
-    def _needed(self, now_ns: int, fact: facts.ReleaseNeeds) -> None:
+    def _on_release_needs(self, now_ns: int, fact: facts.ReleaseNeeds) -> None:
         self._needs.append(fact)
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
+    def _on_process_stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         installed, module = self._installed, _module(fact.role)
         if fact.machine in installed.away:
             return
@@ -405,11 +405,11 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
         self._started: dict[int, dict[str, str]] = {}
 
     @on("dayu.rollout_started")
-    def _new(self, now_ns: int, fact: facts.RolloutStarted) -> None:
+    def _on_rollout_started(self, now_ns: int, fact: facts.RolloutStarted) -> None:
         self._started[fact.rollout] = dict(entry.split() for entry in fact.versions.split(", ") if entry)
 
     @on("dayu.rollout_ended")
-    def _over(self, now_ns: int, fact: facts.RolloutEnded) -> None:
+    def _on_rollout_ended(self, now_ns: int, fact: facts.RolloutEnded) -> None:
         versions = self._started.get(fact.rollout, {})
         if fact.outcome == "stopped":
             # It leaves a mix of versions, until another rollout of the module is done.
@@ -453,28 +453,28 @@ class RolloutsEnd(_RolloutInvariant):
         self._spreads_package = False
 
     @on("dayu.batch_started")
-    def _next(self, now_ns: int, fact: facts.BatchStarted) -> None:
+    def _on_batch_started(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self._waits, self._stepped_ns = None, now_ns
         self._spreads_package = fact.role.endswith(".package")
         for machine in fact.machines.split():
             self._ordered[machine, fact.role] = (now_ns, fact.version)
 
     @on("runtime.role_status")
-    def _status(self, now_ns: int, fact: runtime_status_facts.RoleStatus) -> None:
+    def _on_role_status(self, now_ns: int, fact: runtime_status_facts.RoleStatus) -> None:
         if fact.role == "dayu.source":
             self._has_packages = fact.placed in self._core
 
     @on("dayu.batch_waits")
-    def _waiting(self, now_ns: int, fact: facts.BatchWaits) -> None:
+    def _on_batch_waits(self, now_ns: int, fact: facts.BatchWaits) -> None:
         self._waits = fact
 
     @on("dayu.restart_deferred")
-    def _deferred(self, now_ns: int, fact: facts.RestartDeferred) -> None:
+    def _on_restart_deferred(self, now_ns: int, fact: facts.RestartDeferred) -> None:
         if self._installed.roles[fact.role].max_unavailable:
             self._waits = fact
 
     @on("run.unfinished")
-    def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
+    def _on_unfinished(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
         since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns, self._installed.steered_ns)
         if (
             fact.ends_as != "dayu.rollout_ended"

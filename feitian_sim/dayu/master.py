@@ -70,10 +70,10 @@ class DayuMaster:
         self.daemon.serves = lambda: self._log.is_up_to_date
         self.controller: Controller | None = None
         self.process.on_start.append(self._open_log)
-        self.process.on_death.append(self._follows)
-        self.process.serve(RequestRollout, self._by_leader(self._order), OPERATE)
-        self.process.serve(RolloutControl, self._by_leader(self._steer), OPERATE)
-        self.process.serve(RequestMove, self._by_leader(self._move), OPERATE)
+        self.process.on_death.append(self._on_deposed)
+        self.process.serve(RequestRollout, self._require_leader(self._order), OPERATE)
+        self.process.serve(RolloutControl, self._require_leader(self._steer), OPERATE)
+        self.process.serve(RequestMove, self._require_leader(self._move), OPERATE)
         self.process.serve(ReadRole, self._read, READ_ROLES)
 
     def _open_log(self) -> None:
@@ -92,24 +92,24 @@ class DayuMaster:
             state=self,
             config=parts.config.log,
         )
-        self._log.on_lead.append(self._leads)
-        self._log.on_follow.append(self._follows)
+        self._log.on_lead.append(self._on_elected)
+        self._log.on_follow.append(self._on_deposed)
         if self._log.is_leader:
-            self._leads(self._log.epoch)
+            self._on_elected(self._log.epoch)
 
     @property
     def leads(self) -> bool:
         """Whether this master is the leader, and therefore runs the rollout controller."""
         return self.controller is not None
 
-    def _leads(self, epoch: int) -> None:
+    def _on_elected(self, epoch: int) -> None:
         parts = self._parts
         self.epoch = epoch
         gate = parts.gate(self.process)
         self.controller = Controller(self.process, self.database, self, gate, parts.operators(self.process), parts.config)
         self.controller.start()
 
-    def _follows(self) -> None:
+    def _on_deposed(self) -> None:
         if self.controller is not None:
             self.controller.end()
             self.controller = None
@@ -145,7 +145,7 @@ class DayuMaster:
 
     # Requests
 
-    def _by_leader(self, handler: Callable[[Controller, IncomingCall], object]) -> Callable[[IncomingCall], object]:
+    def _require_leader(self, handler: Callable[[Controller, IncomingCall], object]) -> Callable[[IncomingCall], object]:
         def handle(call: IncomingCall) -> None:
             if self.controller is not None:
                 handler(self.controller, call)
@@ -177,14 +177,14 @@ class DayuMaster:
             what: What = "upgrade" if versions else "deploy"
             command = StartRollout(order.order, what, order.versions, batches, self.machine.sim.now)
 
-        def started(rejection: str) -> None:
+        def on_started(rejection: str) -> None:
             if rejection:
                 self._reject(versions, rejection, call)
                 return
             call.reply(CommandResult())
             controller.check()
 
-        self.propose(command, started)
+        self.propose(command, on_started)
 
     def _reject(self, versions: Mapping[str, str], reason: str, call: IncomingCall) -> None:
         self.machine.sim.emit(RolloutRejected(format_text(versions), reason))
@@ -198,11 +198,11 @@ class DayuMaster:
     def _move(self, controller: Controller, call: IncomingCall) -> None:
         message: RequestMove = call.message
 
-        def ordered(rejection: str) -> None:
+        def on_ordered(rejection: str) -> None:
             call.reply(CommandResult(rejection))
             controller.check()
 
-        self.propose(MoveMachines(message.order, message.move, message.machines), ordered)
+        self.propose(MoveMachines(message.order, message.move, message.machines), on_ordered)
 
     def _read(self, call: IncomingCall) -> None:
         wanted: ReadRole = call.message
@@ -214,7 +214,7 @@ class DayuMaster:
         machines = role.machines if role is not None else ()
         found = tuple(
             [
-                (machine, "" if machine in database.out else database.installed(machine, wanted.role))
+                (machine, "" if machine in database.out else database.get_installed(machine, wanted.role))
                 for machine in machines
             ]
         )

@@ -26,7 +26,7 @@ def _down_s(tables: Tables) -> Durations | None:
     found: list[Interval] = []
     down_since_s: dict[tuple[str, str], float] = {}
     has_served: set[tuple[str, str]] = set()
-    installs = _tuples(tables.columns(_INSTALLED), "machine", "role", "time_s", "down_s", "error")
+    installs = _list_rows(tables.columns(_INSTALLED), "machine", "role", "time_s", "down_s", "error")
     for machine, role, time_s, down_s, error in installs:
         process = machine, role
         if role in new_roles and process not in has_served:
@@ -48,34 +48,36 @@ def _offline_s(tables: Tables) -> Durations | None:
     back_s = tables.lookup("dayu.node_back", "machine", "time_s")
     since_s = [
         since_s
-        for machine, time_s, since_s in _tuples(left, "machine", "time_s", "since_s")
+        for machine, time_s, since_s in _list_rows(left, "machine", "time_s", "since_s")
         if back_s.get(machine, -inf) <= time_s
     ]
     open_s = tables.duration_s - np.array(since_s, dtype=np.float64)
     return Durations(np.asarray(tables.column("dayu.node_back", "offline_s"), dtype=np.float64), open_s)
 
 
-def _hit(tables: Tables) -> float | None:
+def _count_bad_version_machines(tables: Tables) -> float | None:
     """Count the machines that ran a rolled-back, stopped or defective release."""
     started, ended = tables.columns("dayu.rollout_started"), tables.columns(_ENDED)
     if not started and not ended:
         return None
     aborted = {
         number: hit
-        for number, outcome, hit in _tuples(ended, "rollout", "outcome", "machines_affected")
+        for number, outcome, hit in _list_rows(ended, "rollout", "outcome", "machines_affected")
         if outcome != "done"
     }
-    bad = {f"{module} {version}" for module, version in _tuples(tables.columns("dayu.bad_release"), "module", "version")}
+    bad = {
+        f"{module} {version}" for module, version in _list_rows(tables.columns("dayu.bad_release"), "module", "version")
+    }
     kept = {
         release
-        for number, versions in _tuples(started, "rollout", "versions")
+        for number, versions in _list_rows(started, "rollout", "versions")
         if number not in aborted
         for release in versions.split(", ")
         if release in bad
     }
     machines = {
         machine
-        for machine, role, version in _tuples(tables.columns(_INSTALLED), "machine", "role", "version")
+        for machine, role, version in _list_rows(tables.columns(_INSTALLED), "machine", "role", "version")
         if f"{role.partition('.')[0]} {version}" in kept
     }
     hit = float(sum(aborted.values()) + len(machines))
@@ -88,14 +90,14 @@ def _is_in_progress(tables: Tables) -> bool:
     return tables.count("dayu.rollout_started") > tables.count(_ENDED)
 
 
-def _tuples(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
+def _list_rows(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
     return list(zip(*(columns[name].tolist() for name in names), strict=True)) if columns else []
 
 
-def _by_module(tables: Tables) -> dict[str, Tables]:
+def _split_by_module(tables: Tables) -> dict[str, Tables]:
     """Split the tables by upgraded module, keeping only the facts about each module's own roles."""
 
-    def of(module: str) -> Tables:
+    def select_tables(module: str) -> Tables:
         def read(kind: str) -> Mapping[str, Column]:
             columns = tables.columns(kind)
             if kind == "dayu.rollout_started" and not roles[-1].startswith(f"{module}."):
@@ -109,7 +111,7 @@ def _by_module(tables: Tables) -> dict[str, Tables]:
         return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
 
     roles = tables.column(_ORDERED, "role").tolist()
-    return {module: of(module) for module in dict.fromkeys(role.partition(".")[0] for role in roles)}
+    return {module: select_tables(module) for module in dict.fromkeys(role.partition(".")[0] for role in roles)}
 
 
 def _phase_s(tables: Tables) -> float | None:
@@ -193,7 +195,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended), or a release with a defect "
         "(dayu.bad_release) whose rollout completed or had not ended (dayu.installed).",
-        _hit,
+        _count_bad_version_machines,
         label="machines with a bad version",
         category="failure",
         better="lower",
@@ -236,7 +238,7 @@ METRICS: tuple[Metric, ...] = (
         "Time from the first batch (dayu.batch_started) until the last process had its version (dayu.installed). For one "
         "module ([pangu] after the name): of its processes. A lower bound while the rollout is in progress.",
         _phase_s,
-        kinds=Kinds("module", _by_module),
+        kinds=Kinds("module", _split_by_module),
         label="rollout phase time",
         category="duration",
         better="lower",

@@ -90,14 +90,14 @@ class MachineMoves:
         if self._database.moving.get(machine) != move or self._steps[machine] is not steps or self._is_over:
             return
 
-        def recorded(_: str) -> None:
+        def on_recorded(_: str) -> None:
             if self._steps[machine] is steps:
                 del self._started[machine]
 
         if steps:
             steps.pop(0)(machine, partial(self._advance, machine, move, steps))
         else:
-            self._propose(RecordMoved(machine, move), recorded)
+            self._propose(RecordMoved(machine, move), on_recorded)
 
     def _hand_over(self, machine: str, done: Callable[[], object]) -> None:
         """Move the Nuwa server on ``machine``, if there is one, to another machine; then call ``done()``."""
@@ -108,10 +108,10 @@ class MachineMoves:
             done()
             return
 
-        def placed(_: str) -> None:
-            self._install(successor, partial(self._operators.replace, machine, successor, replaced))
+        def on_placed(_: str) -> None:
+            self._install(successor, partial(self._operators.replace, machine, successor, on_replaced))
 
-        def replaced() -> None:
+        def on_replaced() -> None:
             self._remove(machine, NUWA_ROLE, done)
 
-        self._propose(PlaceRole(NUWA_ROLE, machine, successor), placed)
+        self._propose(PlaceRole(NUWA_ROLE, machine, successor), on_placed)

@@ -114,7 +114,7 @@ class NodeDaemon:
         if order.role.endswith(PACKAGE):
             self._works[order.role] = work = _Work(order.version, self._sim.now, [call])
             self._cache.fetch(
-                self._package(order.role, order.version).file_name, partial(self._fetched, order.role, work)
+                self._package(order.role, order.version).file_name, partial(self._on_package_fetched, order.role, work)
             )
             return
         daemon = self._daemon(order.role)
@@ -132,7 +132,7 @@ class NodeDaemon:
     def _package(self, role: str, version: str) -> PackageConfig:
         return self._parts.packages()[role.partition(".")[0], version]
 
-    def _fetched(self, role: str, work: _Work, reason: str) -> None:
+    def _on_package_fetched(self, role: str, work: _Work, reason: str) -> None:
         """Answer the commands of a package-only install. If the fetch failed, the machine counts as offline."""
         del self._works[role]
         for call in work.calls:
@@ -152,7 +152,7 @@ class NodeDaemon:
         if not self._runs(daemon, work.version):
             reason = yield from self._fetch(package)
             if reason:
-                self._ended(role, work, self._sim.now, f"the package did not arrive: {reason}")
+                self._on_install_ended(role, work, self._sim.now, f"the package did not arrive: {reason}")
                 return
             down_ns = self._sim.now
             self._sim.trace(ProcessStopped, self._machine.name, role, work.version, self._fence.epoch, work.since_ns)
@@ -163,10 +163,10 @@ class NodeDaemon:
         until_ns = self._sim.now + package.healthy_within
         while not (daemon.alive and daemon.serves()):
             if self._sim.now >= until_ns:
-                self._ended(role, work, down_ns, "it does not serve")
+                self._on_install_ended(role, work, down_ns, "it does not serve")
                 return
             yield self._sim.timeout(_CHECK_NS)
-        self._ended(role, work, down_ns, "")
+        self._on_install_ended(role, work, down_ns, "")
 
     def _fetch(self, package: PackageConfig) -> Steps:
         """Fetch a package; returns the error, or an empty string. Initial packages are preinstalled."""
@@ -198,7 +198,7 @@ class NodeDaemon:
         daemon.release = package.release_of(daemon.role)
         self._sim.call_later(0, partial(_restart, daemon))
 
-    def _ended(self, role: str, work: _Work, stopped_ns: int, error: str) -> None:
+    def _on_install_ended(self, role: str, work: _Work, stopped_ns: int, error: str) -> None:
         del self._works[role]
         down_s = (self._sim.now - stopped_ns) / SECOND
         self._sim.emit(Installed(self._machine.name, role, work.version, work.since_ns, down_s, error))

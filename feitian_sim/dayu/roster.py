@@ -30,11 +30,11 @@ class DatabaseRoster:
         """See :class:`~feitian_sim.runtime.roster.Roster`."""
         master = self._masters[self._turn % len(self._masters)]
         self._endpoint.call(
-            master, ReadRole(role, self._revision), _CALL_NS, partial(self._learned, role), self._try_next
+            master, ReadRole(role, self._revision), _CALL_NS, partial(self._on_answer, role), self._try_next
         )
         return self._idle.get(role, ())
 
-    def _learned(self, role: str, answer: RoleMachines) -> None:
+    def _on_answer(self, role: str, answer: RoleMachines) -> None:
         if answer.revision >= self._revision:
             self._revision = answer.revision
             self._idle[role] = [machine for machine, version in answer.machines if not version]

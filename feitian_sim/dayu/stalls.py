@@ -33,7 +33,7 @@ def find_open_wait(tables: Tables) -> Wait | None:
     return Wait(role, float(times_s[0]), str(deferred["reason"][-1])) if len(times_s) else None
 
 
-def stalled(tables: Tables) -> Iterator[Stalled]:
+def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield a stall if a rollout has been blocked for a long time."""
     wait = find_open_wait(tables)
     if wait is not None and wait.since_s < silent_since_s(tables):
@@ -49,4 +49,4 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
 
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield a warning for a stalled rollout."""
-    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from diagnose_stalls(run, find_stalls(run.tables))

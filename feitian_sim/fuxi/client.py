@@ -84,16 +84,16 @@ class FuxiClient:
     def end_of(self, app: str, done: Done) -> None:
         """Call ``done(Status)`` once the application has ended, or if the FuxiMaster does not know it."""
 
-        def reported(status: Status | Rejected) -> None:
+        def on_status(status: Status | Rejected) -> None:
             if isinstance(status, Status) and status.state in ("waiting", "running"):
                 self.end_of(app, done)
             else:
                 done(status)
 
-        self._request(GetAppStatus(app, until_ended=True), self._config.watch, reported)
+        self._request(GetAppStatus(app, until_ended=True), self._config.watch, on_status)
 
     def _request(self, message: object, deadline_ns: int, done: Done) -> None:
-        def failed(error: CallError) -> None:
+        def on_error(error: CallError) -> None:
             if denial_code(error, error.kind) == CAPABILITY_EXPIRED:
                 done(CapabilityExpired(error.text))
             elif error.kind in _REJECTED:
@@ -104,6 +104,6 @@ class FuxiClient:
                 self._endpoint.owner.call_later(self._config.retry, self._request, message, deadline_ns, done)
 
         if self._finder.is_resolved:
-            self._finder.call(message, deadline_ns, done, failed)
+            self._finder.call(message, deadline_ns, done, on_error)
         else:
             self._finder.at_next_move(partial(self._request, message, deadline_ns, done))

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from feitian_sim.fuxi.limitations import LIMITATIONS
 from feitian_sim.fuxi.metrics import list_warnings
 from feitian_sim.fuxi.service.metrics import find_degraded
-from feitian_sim.fuxi.stalls import stalled
+from feitian_sim.fuxi.stalls import find_stalls
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.runtime.health import diagnose_stalls
@@ -20,7 +20,7 @@ _MAX_NAMED_TASKS = 3
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield degraded services, stalled work, what the run has left out, and limitations."""
     yield from find_degraded(run.tables)
-    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from diagnose_stalls(run, find_stalls(run.tables))
     yield from list_warnings(run.tables)
     yield from _diagnose_compute_times(run)
     yield from diagnose_limitations(run, LIMITATIONS)

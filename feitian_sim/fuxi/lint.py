@@ -84,14 +84,16 @@ def jobs_fit_a_machine(scenario: LintContext) -> Iterator[Problem]:
     there = [capacity for capacity, _ in offers(fuxi, cluster)]
     for path, load in scenario.items("load"):
         for number, choice in enumerate(getattr(load, "jobs", ())):
-            for resource, message in _too_large(amounts_of_shape(choice.job), there, dimensions):
+            for resource, message in _find_oversized(amounts_of_shape(choice.job), there, dimensions):
                 yield scenario.problem((*_place_of_job(scenario, (*path, "jobs", number)), resource), message)
             for name, task in getattr(choice.job, "tasks", {}).items():
-                for resource, message in _too_large(task.resources.amounts(), there, dimensions):
-                    where = _written(scenario, (*path, "jobs", number), ("tasks", name, "resources", resource))
+                for resource, message in _find_oversized(task.resources.amounts(), there, dimensions):
+                    where = _locate_task_resources(
+                        scenario, (*path, "jobs", number), ("tasks", name, "resources", resource)
+                    )
                     yield scenario.problem(where, message)
         for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
-            for resource, message in _too_large(role.resources.amounts(), there, dimensions):
+            for resource, message in _find_oversized(role.resources.amounts(), there, dimensions):
                 yield scenario.problem((*path, "service", "roles", name, "resources", *_key_of(resource)), message)
 
 
@@ -128,7 +130,7 @@ def service_workers_fit_a_machine(scenario: LintContext) -> Iterator[Problem]:
     fuxi = fuxi.in_cluster(cluster)
     there = [capacity for capacity, _ in offers(fuxi, cluster)]
     for path, service, amounts in service_workers(scenario):
-        for resource, message in _too_large(amounts, there, fuxi.resources.dimensions):
+        for resource, message in _find_oversized(amounts, there, fuxi.resources.dimensions):
             # The checks of OTS and ECS count the workers that have room, which covers the physical resources.
             if service == "odps" or resource not in fuxi.resources.dimensions.names:
                 yield scenario.problem((*path, *_key_of(resource)), message)
@@ -144,7 +146,7 @@ def offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]
     return [(fuxi.resources.capacity(kind.machine), kind.count) for kind in cluster.kinds]
 
 
-def _too_large(
+def _find_oversized(
     requested: Mapping[str, int], there: Sequence[Vector], dimensions: Dimensions
 ) -> Iterator[tuple[str, str]]:
     """Yield (resource, error message) for each requested resource that no machine can supply."""
@@ -158,7 +160,7 @@ def _too_large(
         maximum = max(capacity[place] for capacity in there) if place >= 0 else 0
         if amount > maximum:
             is_rejected = True
-            yield resource, _too_much(resource, amount, maximum)
+            yield resource, _describe_excess(resource, amount, maximum)
         elif place < 0:
             is_rejected = True
             yield resource, f"there is no resource {resource!r}: see fuxi.resources.virtual"
@@ -184,7 +186,7 @@ def packages_are_somewhere(scenario: LintContext) -> Iterator[Problem]:
         return
     known = f"packages of the cell: {', '.join(fuxi.packages)}" if fuxi.packages else "fuxi.packages has none"
     for path, load in scenario.items("load"):
-        for where, name in _packages(scenario, path, load):
+        for where, name in _list_packages(scenario, path, load):
             if isinstance(name, str) and name and name not in fuxi.packages and not name.startswith("/"):
                 near = nearest(name, fuxi.packages)
                 hint = f"; did you mean {near}?" if near else ""
@@ -192,7 +194,7 @@ def packages_are_somewhere(scenario: LintContext) -> Iterator[Problem]:
                 yield scenario.problem(where, message)
 
 
-def _packages(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
+def _list_packages(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
     """Each package that a load's workers need, with its key path."""
     yield (*path, "package"), getattr(load, "package", "")
     for number, choice in enumerate(getattr(load, "jobs", ())):
@@ -204,7 +206,7 @@ def _packages(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[tuple
         yield (*path, "service", "roles", name, "package"), role.package
 
 
-def _written(scenario: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
+def _locate_task_resources(scenario: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
     """Return the scenario key path of a task's resource request, for error messages."""
     return (*_place_of_job(scenario, number), *below[:-1], *_key_of(str(below[-1])))
 
@@ -225,7 +227,7 @@ def _place_of_job(scenario: LintContext, number: KeyPath) -> KeyPath:
     return (*number, "job") if isinstance(reported, Mapping) and "job" in reported else number
 
 
-def _too_much(resource: str, amount: int, maximum: int) -> str:
+def _describe_excess(resource: str, amount: int, maximum: int) -> str:
     if resource == CPU:
         return f"a worker needs {amount / MILLICORES:g} cores, and a machine offers {maximum / MILLICORES:g}"
     if resource == GPU:
@@ -287,7 +289,7 @@ def masters_leave_room(scenario: LintContext) -> Iterator[Problem]:
         workers = [job_workers(scenario, choice.job) for choice in load.jobs]
         if not all(workers):
             continue
-        enough = max(_masters_that_block(offered, master, worker) for found in workers for worker in found)
+        enough = max(_count_blocking_masters(offered, master, worker) for found in workers for worker in found)
         admitted = int(fuxi.schedule.master_share * count_slots(master, [(tuple(total_resources(offered)), 1)]))
         if enough and min(jobs, max(1, admitted)) >= enough:
             message = (
@@ -340,19 +342,19 @@ def _list_shuffles(jobs: Sequence[Any]) -> Iterator[tuple[int, int]]:
                     yield source.instances, task.instances
 
 
-def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
+def _count_blocking_masters(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
     """Return how many job masters it takes to leave no room for a worker on any machine; 0 if impossible."""
     total = 0
     for there, count in offered:
         if fits(worker, there):
-            each = _masters_on_one(there, master, worker)
+            each = _count_masters_to_fill(there, master, worker)
             if not each:
                 return 0
             total += each * count
     return total
 
 
-def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
+def _count_masters_to_fill(there: Vector, master: Vector, worker: Vector) -> int:
     """Return how many job masters it takes to leave no room for a worker on one machine; 0 if impossible."""
     amounts = zip(there, master, worker, strict=True)
     count = min(((free - of_worker) // taken + 1 for free, taken, of_worker in amounts if taken), default=0)

@@ -44,21 +44,21 @@ class MachineHost:
         self.tubo = TuboServer(sim, machine, self.table, self.runtime, parts)
         self._gpu = parts.config.resources.dimensions.gpu
         machine.free_memory.reserved_bytes = parts.config.resources.reserved_memory
-        machine.occupied.append(self._occupied)
+        machine.occupied.append(self._sum_resources)
         if machine.on_occupied is not None:
             self.table.observers.append(machine.on_occupied)
         hosts = self.table.hosts = {LocalMaster: self._applications, WorkerProcess: self.runtime.daemon}
         for kind, daemon in hosts.items():
-            daemon.children = partial(self._children, kind)
+            daemon.children = partial(self._list_children, kind)
             daemon.on_next_child = []
 
-    def _occupied(self) -> tuple[int, int, int]:
+    def _sum_resources(self) -> tuple[int, int, int]:
         """Return the resources of all application processes here: (millicores, memory bytes, milli-GPUs)."""
         units = [unit for app in self.table.live for unit in app.units.values() if unit.held]
         cores, memory = (sum(unit.vector[place] * unit.held for unit in units) for place in (0, 1))
         return cores, memory, sum(unit.vector[self._gpu] * unit.held for unit in units) if self._gpu >= 0 else 0
 
-    def _children(self, kind: type[Process]) -> list[tuple[int, Owner]]:
+    def _list_children(self, kind: type[Process]) -> list[tuple[int, Owner]]:
         """Return (granted memory, owner) for each live process of ``kind``: application masters or workers."""
         found: list[Process | None] = []
         for app in self.table.live:

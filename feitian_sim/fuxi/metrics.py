@@ -72,14 +72,14 @@ def _decisions(tables: Tables) -> dict[str, Column]:
     return {name: column[after] for name, column in columns.items()}
 
 
-def _queued(tables: Tables) -> Floats:
+def _list_queued_waits(tables: Tables) -> Floats:
     """Return the waiting time of each FuxiMaster request that was still queued at the end of the run."""
     found = tables.durations(None, "fuxi.decided")
     return found.open if found is not None else np.zeros(0)
 
 
 def _decision_mean(tables: Tables) -> Measured:
-    columns, queued = _decisions(tables), _queued(tables)
+    columns, queued = _decisions(tables), _list_queued_waits(tables)
     count = float(np.sum(columns["count"]) + np.sum(columns["expired"])) if columns else 0.0
     total_s = float(np.sum(columns["total_s"]) + np.sum(columns["expired_s"])) if columns else 0.0
     if len(queued) and float(np.sum(queued)) * count >= total_s * len(queued):
@@ -88,7 +88,7 @@ def _decision_mean(tables: Tables) -> Measured:
 
 
 def _decision_longest(tables: Tables) -> Measured:
-    columns, queued = _decisions(tables), _queued(tables)
+    columns, queued = _decisions(tables), _list_queued_waits(tables)
     decided = bool(columns) and bool(np.sum(columns["count"]) + np.sum(columns["expired"]))
     longest_s = float(np.max(columns["longest_s"])) if decided else 0.0
     if len(queued) and float(np.max(queued)) >= longest_s:

@@ -52,7 +52,7 @@ class FuxiOperator:
         for machine, drain in drains.items():
             self._forget(machine)
             self._drains[machine] = drain
-            self._waits(drain, "ordered")
+            self._record_wait(drain, "ordered")
         self._order(ChangeMachines(tuple(machines), "drain"), lambda name: self._await(name, drains[name]), done)
 
     def return_to_service(self, machines: Sequence[str], done: Done) -> None:
@@ -62,7 +62,7 @@ class FuxiOperator:
         self._order(ChangeMachines(tuple(machines), "return"), lambda machine: done(machine, ""), done)
 
     def _order(self, order: ChangeMachines, then: Callable[[str], object], done: Done) -> None:
-        def answered(answer: MachinesChanged) -> None:
+        def on_answer(answer: MachinesChanged) -> None:
             rejected = dict(answer.rejected)
             for machine in order.machines:
                 if machine in rejected:
@@ -71,25 +71,25 @@ class FuxiOperator:
                 else:
                     then(machine)
 
-        def denied(error: CallError) -> None:
-            answered(MachinesChanged(tuple((machine, error.text) for machine in order.machines)))
+        def on_denied(error: CallError) -> None:
+            on_answer(MachinesChanged(tuple((machine, error.text) for machine in order.machines)))
 
         for machine in order.machines:
             self._sim.trace(CommandIssued, f"{machine} in Fuxi", order.action)
         request = replace(order, token=self._create_token())
-        self._commands.submit(partial(self._finder.call, request, self._config.call), answered, denied)
+        self._commands.submit(partial(self._finder.call, request, self._config.call), on_answer, on_denied)
 
     def _await(self, machine: str, drain: _Drain) -> None:
         """Poll a drain until it has ended, unless a later command for the machine has replaced it."""
 
-        def answered(status: DrainStatus) -> None:
+        def on_status(status: DrainStatus) -> None:
             if self._drains.get(machine) is not drain:
                 return
             if not status.is_drained:
                 self._forget(machine)
                 drain.done(machine, "the machine was returned to service")
             elif status.waits_for:
-                self._waits(drain, status.waits_for)
+                self._record_wait(drain, status.waits_for)
                 self._await(machine, drain)
             else:
                 self._forget(machine)
@@ -101,11 +101,11 @@ class FuxiOperator:
             self._owner,
             call,
             self._config.retry,
-            answered,
+            on_status,
             is_needed=lambda: self._drains.get(machine) is drain,
         )
 
-    def _waits(self, drain: _Drain, what: str) -> None:
+    def _record_wait(self, drain: _Drain, what: str) -> None:
         self._sim.unfinished.end(drain.number)
         drain.number = self._sim.unfinished.start(drain.start_ns, MachineDrained.kind, what)
 

@@ -100,10 +100,10 @@ class Prober:
     def _probe(self, address: str, silence: _Silence) -> None:
         self._silences[address] = silence
         deadline_ns = max(self._interval_ns, self._config.call)
-        call = self._endpoint.call(address, Probe(), deadline_ns, partial(self._answered, address), noop)
+        call = self._endpoint.call(address, Probe(), deadline_ns, partial(self._on_answer, address), noop)
         silence.probes.append(call.number)
 
-    def _answered(self, address: str, _: Ack) -> None:
+    def _on_answer(self, address: str, _: Ack) -> None:
         self._silences.pop(address, None)
 
     def _time_out(self, target: ProbeTarget, silence: _Silence) -> None:

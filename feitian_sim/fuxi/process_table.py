@@ -307,9 +307,9 @@ class ProcessTable:
         host = self.hosts.get(type(process))
         if host is not None:
             host.adopt(owner)
-        owner.on_death(lambda: self._died(process))
+        owner.on_death(lambda: self._on_process_died(process))
 
-    def _died(self, process: Process) -> None:
+    def _on_process_died(self, process: Process) -> None:
         if isinstance(process, WorkerProcess):
             # The two refer to each other, and would wait for the garbage collector.
             process.context = None
@@ -323,7 +323,7 @@ class ProcessTable:
 
     # Views
 
-    def running(self) -> tuple[Running, ...]:
+    def list_running(self) -> tuple[Running, ...]:
         """Return the allowed and existing process counts for each active resource unit of each application."""
         return tuple(
             Running(app.name, unit.number, unit.vector, unit.allowed, unit.held, unit.returning)

@@ -15,14 +15,14 @@ from feitian_sim.kernel.units import rounded_size
 def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
     """All requests that wait, each with the reason."""
     known: dict[tuple[object, ...], tuple[str, bool]] = {}
-    view = scheduler.standing()
-    usable, masters = view.capacities(), _held_by_masters(scheduler)
+    view = scheduler.inspect()
+    usable, masters = view.capacities(), _describe_master_share(scheduler)
     down = view.count_down()
-    for request in view.waiting():
+    for request in view.list_waiting():
         gang = request.wanted if request.is_gang else 0
         key = (request.unit == 0, request.group, request.vector, request.room, request.avoid, gang, request.held_by)
         if key not in known:
-            known[key] = _reason(scheduler, usable, request, masters)
+            known[key] = _explain_wait(scheduler, usable, request, masters)
         reason, is_permanent = known[key]
         awaits_machines = request.unit > 0 and not is_permanent and request.room != 0 and request.wanted <= down
         yield UnitsWanted(
@@ -30,7 +30,7 @@ def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
         )
 
 
-def _reason(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting, masters: str) -> tuple[str, bool]:
+def _explain_wait(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting, masters: str) -> tuple[str, bool]:
     """Return why a request is waiting, and whether that reason persists even if other applications end."""
     requested = amounts(scheduler, request.vector) + (" for its master" if request.unit == 0 else "")
     if request.held_by == "master-share":
@@ -47,7 +47,7 @@ def _reason(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting
         has_any = any(scheduler.groups[request.group].used)
         more = "no more than it has" if has_any else f"{'less' if request.room else 'nothing'}: see fuxi.schedule.groups"
         return f"{requested}, and quota group {request.group} may have {more}", not has_any
-    down = scheduler.standing().count_down()
+    down = scheduler.inspect().count_down()
     lost = f"; {down} of {counted(len(scheduler.places), 'machine')} cannot be used" if down else ""
     return (
         f"{requested}, which {'the machines do not have' if count > 1 else 'no machine has'} free{lost}{masters}",
@@ -55,9 +55,9 @@ def _reason(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting
     )
 
 
-def _held_by_masters(scheduler: Scheduler) -> str:
+def _describe_master_share(scheduler: Scheduler) -> str:
     """Return a hint if application masters hold at least half of all CPU cores; otherwise empty."""
-    there = (entry for index in range(len(scheduler.places)) for entry in scheduler.on_machine(index))
+    there = (entry for index in range(len(scheduler.places)) for entry in scheduler.list_allocations(index))
     cores = sum(vector[0] * held for _, unit, vector, held, _ in there if unit == 0) / MILLICORES
     maximum = scheduler.capacity()[0] / MILLICORES
     if not cores or 2 * cores < maximum:

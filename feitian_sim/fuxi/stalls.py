@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 import numpy as np
 
 from feitian_sim.fuxi.job.metrics import open_jobs
-from feitian_sim.fuxi.service.metrics import unserved, wanted_services
+from feitian_sim.fuxi.service.metrics import find_wanted_services, list_unserved
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
 from feitian_sim.kernel.measures.metric import Tables, rows
 
@@ -29,14 +29,14 @@ _MOVES = {
 }
 
 
-def stalled(tables: Tables) -> Iterator[Stalled]:
+def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield the stalled jobs, services and drains; jobs and services are grouped by reason."""
     before_s = silent_since_s(tables)
-    wanted = _wanted(tables)
-    no_master = _no_master(tables)
+    wanted = _find_waiting_apps(tables)
+    no_master = _explain_no_master(tables)
     for what, found in (
-        ("jobs", _jobs(tables, before_s, wanted, no_master)),
-        ("services", _services(tables, before_s, wanted, no_master)),
+        ("jobs", _find_stalled_jobs(tables, before_s, wanted, no_master)),
+        ("services", _find_stalled_services(tables, before_s, wanted, no_master)),
     ):
         by_reason: dict[str, dict[str, float]] = {}
         for app, since_s, reason in found:
@@ -52,7 +52,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
                 yield Stalled("fuxi", "drain of a machine", 1, round(since_s * SECOND), f"waiting for {reason}")
 
 
-def _jobs(
+def _find_stalled_jobs(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[str, float, str]]:
     """Yield the name, the time of the last progress and the reason for waiting, for each stalled job."""
@@ -103,13 +103,13 @@ def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
     return last
 
 
-def _services(
+def _find_stalled_services(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[str, float, str]]:
     """Yield the name, start time and reason of each service's stall, such as a missing worker or unserved keys."""
-    for app, submitted_s in wanted_services(tables).items():
+    for app, submitted_s in find_wanted_services(tables).items():
         since_s, reason, _ = wanted.get(app, (0.0, "", False))
-        gaps = unserved(tables, app)
+        gaps = list_unserved(tables, app)
         # A service that serves everything without the workers of lost machines is only degraded.
         is_blocked = gaps or not all(rows(tables.columns("fuxi.units_wanted"), app=app).get("awaits_machines", ()))
         if reason and since_s < before_s and is_blocked:
@@ -120,7 +120,7 @@ def _services(
             yield app, submitted_s, no_master or "waiting for its master to come up"
 
 
-def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:
+def _find_waiting_apps(tables: Tables) -> dict[str, tuple[float, str, bool]]:
     """For each application that waits for resources: since when, the reason, and whether it will never get them."""
     columns = tables.columns("fuxi.units_wanted")
     if not columns:
@@ -130,7 +130,7 @@ def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:
     return {app: (since_s, reason, is_for_ever) for app, since_s, reason, is_for_ever in rows}
 
 
-def _no_master(tables: Tables) -> str:
+def _explain_no_master(tables: Tables) -> str:
     """Return a message explaining why no FuxiMaster is active at the end of the run; empty if one is."""
     ready, stopped = tables.columns("fuxi.master_ready"), tables.columns("fuxi.master_stopped")
     epoch = int(np.max(ready["epoch"])) if ready else 0

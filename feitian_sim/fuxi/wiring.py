@@ -67,7 +67,7 @@ class FuxiCell:
         #: The content of files of Pangu, by path, for jobs that run on data.
         self.contents: dict[str, Content] = {}
         self._policies = create_policies(context)
-        self._kinds = kinds if kinds is not None else self._jobs_and_services(context)
+        self._kinds = kinds if kinds is not None else self._create_kinds(context)
         self._clients = 0
         self._heartbeats: list[Heartbeats] = []
         self._places = tuple(Place(machine.name, machine.rack_name) for machine in datacenter.machines)
@@ -80,7 +80,7 @@ class FuxiCell:
             config=config,
             election=self._election,
             shelf=DescriptionStore(),
-            core_of=self._core,
+            core_of=self._create_core,
             on_turn=self._turn,
             on_change=self._observe,
             emit=LossFilter(sim).emit,
@@ -88,7 +88,7 @@ class FuxiCell:
         )
         self.masters = context.servers(MASTER_ROLE, lambda machine, number: FuxiMasterServer(sim, machine, number, parts))
         self.active_master = ActiveMaster(datacenter, self.masters)
-        self.machines = tuple(self._host(machine, nuwa) for machine in datacenter.machines)
+        self.machines = tuple(self._create_host(machine, nuwa) for machine in datacenter.machines)
         beat = config.heartbeat
         times = BeatTimes(sim, beat.every, beat.scan, "fuxi.heartbeat")
         heartbeats = Heartbeats(sim, times, self.active_master, context.machines(MASTER_ROLE), elide=beat.elide)
@@ -145,7 +145,7 @@ class FuxiCell:
         disks = self._datacenter.machine(machine.name).disks
         return machine.reason == "health" and all(disk.works and not disk.failed for disk in disks)
 
-    def _jobs_and_services(self, context: CellContext) -> Kinds:
+    def _create_kinds(self, context: CellContext) -> Kinds:
         config = self.config
         capacities = [config.resources.capacity(kind.machine) for kind in context.datacenter.config.kinds]
         jobs = JobApplication(context.datacenter, config.jobs, capacities, context.programs)
@@ -179,7 +179,7 @@ class FuxiCell:
                     found.setdefault(app.name, []).append(host.machine.name)
         return found
 
-    def _host(self, machine: Machine, nuwa: NuwaCell) -> MachineHost:
+    def _create_host(self, machine: Machine, nuwa: NuwaCell) -> MachineHost:
         pangu = self._pangu
         parts = TuboContext(
             datacenter=self._datacenter,
@@ -223,7 +223,7 @@ class FuxiCell:
         """The resources that a machine offers."""
         return self.config.resources.capacity(machine.config)
 
-    def _scheduler(self) -> Scheduler:
+    def _create_scheduler(self) -> Scheduler:
         return Scheduler(
             self._places,
             self.config.resources.dimensions,
@@ -233,13 +233,13 @@ class FuxiCell:
             **self._policies,
         )
 
-    def _core(self, recovered: Recovered, epoch: int, now_ns: int) -> Master:
+    def _create_core(self, recovered: Recovered, epoch: int, now_ns: int) -> Master:
         capacities = [self.capacity_of(machine) for machine in self._datacenter.machines]
         return Master(
             config=self.config,
             places=self._places,
             capacities=capacities,
-            scheduler=self._scheduler(),
+            scheduler=self._create_scheduler(),
             kinds=self._kinds,
             recovered=recovered,
             epoch=epoch,
@@ -268,7 +268,7 @@ class FuxiCell:
         """Create an operator client that uses ``endpoint``, whose credential must permit operator calls."""
         return FuxiOperator(endpoint, self._election.directory_on(endpoint.machine), self.config)
 
-    def known_apps(self) -> Mapping[str, object] | None:
+    def get_known_apps(self) -> Mapping[str, object] | None:
         """Every application that the serving FuxiMaster knows, also ended ones; None while none serves."""
         term = self.active_master.term
         return {**term.core.context.apps, **term.core.context.outcomes} if term is not None else None

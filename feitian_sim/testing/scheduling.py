@@ -45,12 +45,12 @@ def check_fairness_policy(policy: FairnessPolicy) -> None:
     for number, shape in enumerate(_SHAPES):
         scheduler.add_app(f"app{number}", f"user{number % 2}", submitted_ns=number)
         scheduler.report(f"app{number}", _JOB)
-        scheduler.wants(f"app{number}", [UnitDemand(1, 10, shape)], number)
+        scheduler.change_requests(f"app{number}", [UnitDemand(1, 10, shape)], number)
     scheduler.hold(False)
     _check_nothing_fits(scheduler, f"{policy!r} in a cell with simultaneous requests")
     for machine in (3, 0, 2):
-        app, unit, _, held, _ = scheduler.on_machine(machine)[0]
-        scheduler.freed(app, unit, machine, held, 9)
+        app, unit, _, held, _ = scheduler.list_allocations(machine)[0]
+        scheduler.release(app, unit, machine, held, 9)
         _check_nothing_fits(scheduler, f"{policy!r} after something was freed")
 
 
@@ -68,8 +68,8 @@ def check_machine_choice(policy: MachineChoice, *, seed: int = 1) -> None:
     scheduler.close(2)
     for number, vector in enumerate(_SHAPES):
         scheduler.add_app(f"app{number}", "somebody", submitted_ns=number)
-        scheduler.wants(f"app{number}", [UnitDemand(1, 30, vector)], number)
-    assert not scheduler.on_machine(2), f"{policy!r}: a closed machine got something"
+        scheduler.change_requests(f"app{number}", [UnitDemand(1, 30, vector)], number)
+    assert not scheduler.list_allocations(2), f"{policy!r}: a closed machine got something"
     _check_nothing_fits(scheduler, f"{policy!r} in a cell with more demand than capacity")
 
 
@@ -98,15 +98,15 @@ def check_preemption_policy(policy: PreemptionPolicy) -> None:
     scheduler = _cell(preemption=policy)
     for number in range(4):
         scheduler.add_app(f"app{number}", "somebody", submitted_ns=number)
-        scheduler.wants(f"app{number}", [UnitDemand(1, 8, _SHAPES[number % 2], number % 3)], number)
+        scheduler.change_requests(f"app{number}", [UnitDemand(1, 8, _SHAPES[number % 2], number % 3)], number)
     scheduler.add_app("urgent", "somebody", submitted_ns=9)
-    scheduler.wants("urgent", [UnitDemand(1, 2, (3, 3, 0), 9)], 9)
+    scheduler.change_requests("urgent", [UnitDemand(1, 2, (3, 3, 0), 9)], 9)
     priority = {f"app{number}": number % 3 for number in range(4)}
     reported = [move for move in scheduler.wake(10) if move.count < 0]
     scheduler.check()
     assert reported, f"{policy!r}: nothing was preempted for a demand of higher priority"
     for move in reported:
-        for app, _, _, held, _ in scheduler.on_machine(move.machine):
+        for app, _, _, held, _ in scheduler.list_allocations(move.machine):
             spared = app in priority and held > 0 and priority[app] < priority[move.app]
             assert not spared, f"{policy!r}: {app} was spared on machine {move.machine}, {move.app} was not"
 
@@ -195,17 +195,17 @@ def _cell(
         preemption=preemption,
     )
     for machine in range(4):
-        scheduler.machine_up(machine, _CAPACITY)
+        scheduler.add_machine(machine, _CAPACITY)
     return scheduler
 
 
 def _check_nothing_fits(scheduler: Scheduler, where: str) -> None:
     scheduler.check()
-    for app, unit, _, _ in scheduler.waiting():
+    for app, unit, _, _ in scheduler.list_waiting():
         shape = _SHAPES[int(app[3:])]
         for machine in range(4):
             free = scheduler.free(machine)
             fits = all(need <= there for need, there in zip(shape, free, strict=True))
-            assert not fits or (machine == 2 and not scheduler.on_machine(2)), (
+            assert not fits or (machine == 2 and not scheduler.list_allocations(2)), (
                 f"{where}: {app} waits for unit {unit} of {shape}, and machine {machine} has {free} free"
             )

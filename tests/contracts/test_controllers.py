@@ -10,7 +10,7 @@ import pytest
 
 from feitian_sim.dayu.gates import Soak
 from feitian_sim.dayu.messages import ProcessState
-from feitian_sim.fuxi.scheduler.machine_choice.policy import drawn_machine
+from feitian_sim.fuxi.scheduler.machine_choice.policy import draw_machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.measures.metric import rows
 from feitian_sim.scenario.load import load, load_text
@@ -68,7 +68,7 @@ load: [{{kind: instance-packing, format: azure-vm, file: trace.csv, hosts: hosts
 def test_a_machine_behind_full_ones_is_not_drawn_more_often() -> None:
     """Three candidates get 1,000 of 3,000 draws each, with a standard deviation of 26."""
     stream = Simulation(seed=1).stream("choice")
-    counts = Counter(drawn_machine(1 | 2 | 1 << 90, stream) for _ in range(3000))
+    counts = Counter(draw_machine(1 | 2 | 1 << 90, stream) for _ in range(3000))
     assert counts == pytest.approx({0: 1000, 1: 1000, 90: 1000}, abs=100)
 
 

@@ -55,8 +55,8 @@ def test_a_rollout_that_is_done_leaves_its_versions():
 def test_a_machine_that_hands_a_server_over_still_gets_its_other_versions():
     steps = [command for place in range(2) for command in (*_ran(place), PassGate(1, place, requested=False))]
     database = _database(START, *steps, StartBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
-    assert database.missing("r0/m1") == ("pangu.chunkserver",)
-    assert database.missing("r1/m1") == ("nuwa.server",)
+    assert database.list_missing("r0/m1") == ("pangu.chunkserver",)
+    assert database.list_missing("r1/m1") == ("nuwa.server",)
 
 
 def test_one_rollout_at_a_time_and_each_order_once():
@@ -85,8 +85,8 @@ def test_a_machine_whose_order_is_taken_back_must_say_so():
     database = _database(
         START, StartBatch(1, 0, MACHINES[:1]), ControlRollout(1, "rollback", "bad"), StartBatch(1, 1, MACHINES[:1])
     )
-    assert database.wanted("r0/m0", "nuwa.server") == database.installed("r0/m0", "nuwa.server") == "1.0"
-    assert database.missing("r0/m0") == ("nuwa.server",)
+    assert database.get_desired("r0/m0", "nuwa.server") == database.get_installed("r0/m0", "nuwa.server") == "1.0"
+    assert database.list_missing("r0/m0") == ("nuwa.server",)
     assert not database.is_batch_done()
     assert database.apply(9, RecordInstalled("r0/m0", "nuwa.server", "1.1", "")) == "another version is wanted by now"
     assert database.apply(10, RecordInstalled("r0/m0", "nuwa.server", "1.0", "")) == ""

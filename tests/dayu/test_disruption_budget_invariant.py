@@ -21,9 +21,9 @@ def _stop_after_replacements(stopped: str, down: str) -> None:
     installed.running = {(machine, _ROLE): "1.0" for machine in ("r0/a", "r1/b", "r2/c", "r2/d", "r2/e")}
     installed.down = {(machine, _ROLE): 0 for machine in down.split()}
     invariant = DisruptionBudgetIsKept(installed)
-    invariant._replaced(0, ServerReplaced("tcp://r2/c:1", "tcp://r2/d:1", 0))
-    invariant._replaced(0, ServerReplaced("tcp://r2/d:1", "tcp://r2/e:1", 0))
-    invariant._stopped(_NOW, ProcessStopped(stopped, _ROLE, "1.1", 1, _NOW))
+    invariant._on_server_replaced(0, ServerReplaced("tcp://r2/c:1", "tcp://r2/d:1", 0))
+    invariant._on_server_replaced(0, ServerReplaced("tcp://r2/d:1", "tcp://r2/e:1", 0))
+    invariant._on_process_stopped(_NOW, ProcessStopped(stopped, _ROLE, "1.1", 1, _NOW))
 
 
 def test_former_members_do_not_count_as_down():

@@ -13,7 +13,7 @@ from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore
 from feitian_sim.fuxi.job.effects import Order
 from feitian_sim.fuxi.job.plan import CheckpointPlan, TaskPlan
-from feitian_sim.fuxi.stalls import stalled
+from feitian_sim.fuxi.stalls import find_stalls
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load
 from tests.support.fuxi.runs import NO_OVERHEADS, completions_s, job, simulate, task, write
@@ -150,7 +150,7 @@ def test_a_job_that_backs_off_holds_no_cores_and_says_why_it_waits(tmp_path):
     loads = [job("a", "0s", {"t": task(4, "2s", 8, failures=1)}), job("b", "5s", {"t": task(4, "10s", 8)})]
     result = simulate(write(tmp_path, loads), "batched", *SETTINGS, "fuxi.jobs.backoff=1h")
     assert completions_s(result) == {"b.j-0": 10}
-    assert [stall.reason for stall in stalled(result.tables)] == ["waiting for its retry delay (fuxi.jobs.backoff)"]
+    assert [stall.reason for stall in find_stalls(result.tables)] == ["waiting for its retry delay (fuxi.jobs.backoff)"]
 
 
 def test_a_maximum_below_the_first_delay_is_an_error():

@@ -228,13 +228,13 @@ def test_a_pause_of_the_job_master_does_not_shorten_the_timeout():
 
 @pytest.mark.parametrize("port", ["worker", "master"])
 def test_the_check_finds_a_prober_that_gives_up_a_healthy_process(monkeypatch: pytest.MonkeyPatch, port: str):
-    answered = Prober._answered
+    answered = Prober._on_answer
 
     def ignore_answers(self: Prober, address: str, reply: Any) -> None:
         if address.endswith(f":{WORKER_PORT}") != (port == "worker"):
             answered(self, address, reply)
 
-    monkeypatch.setattr(Prober, "_answered", ignore_answers)
+    monkeypatch.setattr(Prober, "_on_answer", ignore_answers)
     with pytest.raises(InvariantViolated, match="FX8"):
         run_job(ONE_INSTANCE, [], "20s", fuxi={"probe_timeout": "10s", "heartbeat": {"elide": False}}, check={})
 

@@ -36,7 +36,7 @@ def test_an_application_is_started_runs_and_ends():
     (ended,) = cell.of(AppEnded)
     assert ended.ok
     assert not any(host.table.apps for host in cell.fuxi.machines)
-    assert cell.core.context.scheduler.used() == (0, 0, 0)
+    assert cell.core.context.scheduler.sum_used() == (0, 0, 0)
     cell.assert_books_agree()
 
 

@@ -93,7 +93,7 @@ def test_a_fuxi_master_that_dies_while_many_start_leaves_the_books_equal():
         for number in range(8):
             assert cell.all_committed(f"a{number}", 30), (kill_s, number)
         cell.assert_books_agree()
-        assert cell.core.context.scheduler.used() == (0, 0, 0)
+        assert cell.core.context.scheduler.sum_used() == (0, 0, 0)
 
 
 def test_a_tubo_that_is_started_again_adopts_its_workers():
@@ -268,7 +268,7 @@ def test_lost_and_doubled_messages_leave_the_books_equal(kind: str, share: str):
     for number in range(6):
         assert cell.all_committed(f"a{number}", 40), number
     cell.assert_books_agree()
-    assert cell.core.context.scheduler.used() == (0, 0, 0)
+    assert cell.core.context.scheduler.sum_used() == (0, 0, 0)
 
 
 def test_launches_that_fail_are_reported_and_cost_the_machine_its_health():
@@ -299,7 +299,7 @@ def test_a_grant_that_is_lost_with_its_machine_before_it_was_sent_is_wanted_agai
     master, context, now_ns = cell.kind.masters[0], cell.core.context, cell.sim.now
     machine = next(machine for machine in context.machines if machine.name != master.host.machine.name)
     wanted = master.link.wanted(1)
-    context.apply(context.scheduler.freed("a", 1, machine.index, 1, now_ns), now_ns)
+    context.apply(context.scheduler.release("a", 1, machine.index, 1, now_ns), now_ns)
     assert context.apps["a"].units[1].outstanding == wanted - 1
     cell.core.machines.lose(machine, now_ns)
     assert context.apps["a"].units[1].outstanding == wanted
@@ -313,7 +313,7 @@ def test_a_late_message_about_an_ended_master_does_not_revive_it():
     # No machine has room for a successor, so the attempt number stays.
     for other in context.machines:
         context.scheduler.close(other.index)
-    core.applications.master_ended("a", app.attempt, "crashed", cell.sim.now)
-    core.applications.master_runs(late, machine, cell.sim.now)
+    core.applications.on_master_ended("a", app.attempt, "crashed", cell.sim.now)
+    core.applications.on_master_reported(late, machine, cell.sim.now)
     assert (app.state, app.attempt) == ("waiting", late.attempt)
     assert core.applications.check_attempt(1, "a", late.attempt) is None

@@ -117,4 +117,4 @@ def test_after_random_faults_all_work_is_done_and_the_books_agree(seed: int):
         assert cell.all_committed(app, count), (app, faults)
         assert cell.ends[app].state == "finished", (app, faults)
     cell.assert_books_agree()
-    assert cell.core.context.scheduler.used() == (0, 0, 0)
+    assert cell.core.context.scheduler.sum_used() == (0, 0, 0)

@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.results.reader import StudyFolder
-from feitian_sim.fuxi.stalls import stalled
+from feitian_sim.fuxi.stalls import find_stalls
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.scenario import build, load_text
 from tests.support.studies import run
@@ -89,7 +89,7 @@ def reported(**tables: tuple[str, list[tuple[Any, ...]]]) -> list[tuple[str, int
 
     return [
         (stall.what, stall.count, stall.since_ns / 1e9, stall.reason)
-        for stall in stalled(Tables(columns, duration_s=1000.0))
+        for stall in find_stalls(Tables(columns, duration_s=1000.0))
     ]
 
 

@@ -26,7 +26,7 @@ def test_what_is_free_and_waits_for_the_fuxi_master_is_planned_for_nobody():
     planned, obtained, used = sampled(cell)
     assert used <= obtained <= planned < 31
     # Nobody else has it yet: the books still say whose it was.
-    assert cell.core.context.scheduler.used()[0] / CORE[0] > planned
+    assert cell.core.context.scheduler.sum_used()[0] / CORE[0] > planned
     for tenths in range(76, 200):
         cell.run(tenths / 10)
         planned, obtained, used = sampled(cell)

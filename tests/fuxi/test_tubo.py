@@ -29,7 +29,7 @@ class Machine:
         self.sim = Simulation(seed=1)
         self.table = ProcessTable()
         self.tubo = Tubo("r0/m0", 1, (8000, 1 << 35, 0), self.table, TuboConfig.model_validate(config))
-        self.tubo.welcome(Welcome(1, ()), 0)
+        self.tubo.on_welcome(Welcome(1, ()), 0)
         self.now_ns = 0
         self.seq = 0
         self.starting: list[Process] = []
@@ -76,7 +76,7 @@ class Machine:
     def come_up(self) -> list[int]:
         up, self.starting = self.starting, []
         for process in up:
-            self.do(self.tubo.up(process, self.now_ns))
+            self.do(self.tubo.on_process_up(process, self.now_ns))
         return [process.number for process in up]
 
     def go(self) -> list[int]:
@@ -84,7 +84,7 @@ class Machine:
         for process in gone:
             assert process.owner is not None
             process.owner.kill()
-            self.do(self.tubo.gone(process))
+            self.do(self.tubo.on_process_gone(process))
         return [process.number for process in gone]
 
     def wait(self, seconds: float) -> None:
@@ -230,7 +230,7 @@ def test_unused_allowances_are_given_back_when_the_application_says_so(machine: 
 
 def test_a_new_fuxi_master_never_learns_of_what_the_old_one_allowed(machine: Machine):
     machine.start(1)
-    machine.do(machine.tubo.welcome(Welcome(2, ("a",)), 0))
+    machine.do(machine.tubo.on_welcome(Welcome(2, ("a",)), 0))
     assert machine.table.apps["a"].gone == [(1, 1, "not-allowed", 0)]
     assert machine.tubo.allow(Allow(1, 1, (Allowance("a", 1, UNIT, 1),)), 0)[0] == Ack(2)
     assert "a" in machine.table.apps
@@ -241,7 +241,7 @@ def test_a_fuxi_master_is_asked_about_every_application_also_one_that_only_waits
     machine.start(1)
     hello = machine.tubo.hello(1, 1)
     assert (hello.running, hello.masters, hello.others) == ((), (), ("a",))
-    machine.do(machine.tubo.welcome(Welcome(1, ("a",)), 0))
+    machine.do(machine.tubo.on_welcome(Welcome(1, ("a",)), 0))
     machine.allow(1)
     assert machine.come_up() == [1]
     assert machine.tubo.hello(1, 1).others == ()
@@ -262,7 +262,7 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
     old = box.next(1, GRACE)
     # The machine is lost, and says Hello again having taken nothing.
     box.reset()
-    machine.do(machine.tubo.welcome(Welcome(1, (), box.settled), 0))
+    machine.do(machine.tubo.on_welcome(Welcome(1, (), box.settled), 0))
     box.add("b", 1, UNIT, 2)
     new = box.next(1, GRACE)
     assert old is not None
@@ -286,7 +286,7 @@ def test_a_welcome_leaves_what_is_in_flight_to_be_taken(machine: Machine):
     box.add("a", 1, UNIT, 1)
     message = box.next(1, GRACE)
     assert message is not None
-    machine.do(machine.tubo.welcome(Welcome(1, ("a",), box.settled), 0))
+    machine.do(machine.tubo.on_welcome(Welcome(1, ("a",), box.settled), 0))
     machine.counted["a", 1] = 1
     answer, effects = machine.tubo.allow(message, 0)
     machine.do(effects)
@@ -369,7 +369,7 @@ EVENTS = st.one_of(
 @given(st.lists(EVENTS, max_size=40))
 def test_the_accounts_agree_with_the_fuxi_masters_under_any_order_of_events(events: list[tuple[str, int]]):
     machine = Machine()
-    machine.table.watcher = lambda process: machine.do(machine.tubo.died(process))
+    machine.table.watcher = lambda process: machine.do(machine.tubo.on_process_died(process))
     for what, number in events:
         match what:
             case "allow":

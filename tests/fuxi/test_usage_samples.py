@@ -36,22 +36,22 @@ def recount(cell: FuxiCell) -> tuple[int | None, int, int, int]:
         allowed = sum(unit.vector[0] * (unit.allowed + unit.returning) for unit in units)
         return None, allowed, max(held, allowed) - ending, held - ending
     context, scheduler = term.core.context, term.core.context.scheduler
-    planned = known = granted = scheduler.used()[0]
+    planned = known = granted = scheduler.sum_used()[0]
     for app in context.apps.values():
-        known -= sum(app.units[unit].vector[0] * count for unit, count in app.grants.coming().items())
+        known -= sum(app.units[unit].vector[0] * count for unit, count in app.grants.count_pending().items())
     queued = [call.message for call, _ in term._calls.values() if isinstance(call.message, MachineUpdates)]
     for host, machine in zip(cell.machines, context.machines, strict=True):
         updates = host.tubo.updates
         if updates is None or machine.standing != "up":
             continue
-        freed = [(*part, False) for part in updates.unreported()]
+        freed = [(*part, False) for part in updates.list_unreported()]
         if updates.in_flight is not None and updates.in_flight.seq > machine.received:
             freed += [(part.app, part.unit, part.count, updates.in_flight in queued) for part in updates.in_flight.freed]
         for name, unit, count, is_queued in freed:
             amount = count * (scheduler.vector_on(machine.index, name, unit) or (0,))[0]
             known -= amount
             planned -= amount * is_queued
-    wanted = granted + sum(unit.vector[0] * unit.wanted for unit in scheduler.standing().waiting())
+    wanted = granted + sum(unit.vector[0] * unit.wanted for unit in scheduler.inspect().list_waiting())
     return wanted, planned, max(held, known) - ending, held - ending
 
 

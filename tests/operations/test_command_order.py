@@ -156,7 +156,7 @@ def test_an_upgrade_does_not_return_a_drained_host_to_service():
     )
     platform.simulate()
     database = next(master.database for master in platform.cell(DayuCell).masters if master.leads)
-    assert database.installed("r2/m1", "ecs.host") == "1.1"
+    assert database.get_installed("r2/m1", "ecs.host") == "1.1"
     assert platform.cell(EcsCell)._context.vacating["ecs.host"].machines == ["r2/m1"]
 
 

@@ -139,7 +139,7 @@ class BatchedFuxi:
         self._sessions = NuwaSessions(context, config)
         self.machines = Machines(context, config.heartbeat, self)
         for machine in hardware:
-            moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
+            moves = self._scheduler.add_machine(machine.index, self._capacities[machine.index])
             assert not moves, "no job has been submitted yet"
             machine.free_memory.reserved_bytes = config.resources.reserved_memory
             machine.occupied.append(partial(self._occupied, machine.index))
@@ -162,7 +162,7 @@ class BatchedFuxi:
         """The resources that a machine offers."""
         return self.config.resources.capacity(machine.config)
 
-    def known_apps(self) -> Mapping[str, object]:
+    def get_known_apps(self) -> Mapping[str, object]:
         """The jobs that have not ended."""
         return self._jobs
 
@@ -215,7 +215,7 @@ class BatchedFuxi:
         """Change a job's requests by these deltas."""
         self._measure()
         self._omissions.requests += 1
-        self._apply(self._scheduler.wants(app, demands, self.sim.now))
+        self._apply(self._scheduler.change_requests(app, demands, self.sim.now))
 
     def report(self, app: str, progress: JobProgress) -> None:
         """Pass a job's remaining work to the fairness policy."""
@@ -391,7 +391,7 @@ class BatchedFuxi:
     def _free(self, app: str, unit: int, places: Places) -> None:
         self._measure()
         self._omissions.offers += len(places)
-        self._apply(self._scheduler.freed_together(app, unit, places, self.sim.now))
+        self._apply(self._scheduler.release_together(app, unit, places, self.sim.now))
         for machine, _ in places if self._sampled else ():
             self._sampled.get(machine, noop)()
 
@@ -417,7 +417,7 @@ class BatchedFuxi:
         if due_ns == self._waited_ns:
             self._waited_ns = None
             self._measure()
-            self._apply(self._scheduler.waited(due_ns))
+            self._apply(self._scheduler.on_wait_expired(due_ns))
 
     def _adjust(self) -> None:
         self._is_adjusting = False
@@ -432,7 +432,7 @@ class BatchedFuxi:
     # Machines
 
     def _list_jobs(self, machine: int) -> list[_Job]:
-        apps = dict.fromkeys(app for app, *_ in self._scheduler.on_machine(machine))
+        apps = dict.fromkeys(app for app, *_ in self._scheduler.list_allocations(machine))
         return [self._jobs[app] for app in apps if app in self._jobs]
 
     def disturbed(self, machine: int) -> None:
@@ -462,12 +462,12 @@ class BatchedFuxi:
         self._measure()
         there = self._list_jobs(machine)
         if machine not in self.machines.crashed:
-            self._orphans[machine] = self._scheduler.used_on(machine)
+            self._orphans[machine] = self._scheduler.sum_used_on(machine)
         with_output = [self._jobs[app] for app, runner in self._detailed.items() if runner.has_local_output]
         concerned = [job for job in dict.fromkeys([*there, *with_output]) if job.runner is not None]
         for job in concerned:
             self._expand(job).lost(machine)
-        self._apply(self._scheduler.machine_gone(machine), concerned)
+        self._apply(self._scheduler.remove_machine(machine), concerned)
         self._correct_usage(machine)
         for job in there:
             if job.machine == machine and job.plan.name in self._jobs:
@@ -477,7 +477,7 @@ class BatchedFuxi:
     def joined(self, machine: int) -> None:
         """See :class:`MachineEvents`."""
         self._measure()
-        self._apply(self._scheduler.machine_up(machine, self._capacities[machine]))
+        self._apply(self._scheduler.add_machine(machine, self._capacities[machine]))
 
     # Observations
 
@@ -491,7 +491,7 @@ class BatchedFuxi:
         """Update the correction after a change of an irregular machine or of its grants."""
         amounts: Sequence[int] = self._orphans.get(machine, ())
         if machine in self.machines.crashed:
-            amounts = [-amount for amount in self._scheduler.used_on(machine)]
+            amounts = [-amount for amount in self._scheduler.sum_used_on(machine)]
         for place, amount in enumerate(self._corrections.get(machine, ())):
             self._correction[place] -= amount
         for place, amount in enumerate(amounts):
@@ -511,10 +511,10 @@ class BatchedFuxi:
         return levels
 
     def _count_wanted(self) -> int:
-        return sum([wanted for _, _, wanted, _ in self._scheduler.waiting()])
+        return sum([wanted for _, _, wanted, _ in self._scheduler.list_waiting()])
 
     def _occupied(self, machine: int) -> tuple[int, int, int]:
-        used = self._scheduler.used_on(machine)
+        used = self._scheduler.sum_used_on(machine)
         gpu = self.config.resources.dimensions.gpu
         return (0, 0, 0) if machine in self.machines.crashed else (used[0], used[1], used[gpu] if gpu >= 0 else 0)
 

@@ -31,7 +31,7 @@ class DisabledMachinesReturn(EventualInvariant):
         self._status = fact
 
     @on("fuxi.machine_enabled")
-    def _enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
+    def _on_machine_enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
 
     def open(self, now_ns: int) -> Iterator[Open]:

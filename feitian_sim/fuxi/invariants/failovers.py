@@ -90,15 +90,15 @@ class HealthyProcessesContinue(Invariant):
     # Reasons
 
     @on("fuxi.job_ended", "fuxi.job_stop_requested")
-    def _job_over(self, now_ns: int, fact: job_facts.JobEnded | loads_facts.JobStopRequested) -> None:
+    def _on_job_over(self, now_ns: int, fact: job_facts.JobEnded | loads_facts.JobStopRequested) -> None:
         self._over[fact.job] = None
 
     @on("fuxi.app_ended")
-    def _app_over(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._over[fact.app] = None
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         self._task_numbers[fact.app, fact.task] = fact.number
         if fact.is_stream:
             self._streams[fact.app, fact.number + 1] = None
@@ -106,50 +106,50 @@ class HealthyProcessesContinue(Invariant):
             self._gangs.setdefault((fact.app, fact.number + 1), {})
 
     @on("fuxi.instance_dispatched")
-    def _dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
+    def _on_instance_dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         if (launches := self._gangs.get((fact.app, fact.task + 1))) is not None:
             name = (fact.machine, fact.app, fact.task + 1, fact.worker)
             launches.setdefault(now_ns, {})[name] = f"{fact.task}/{fact.instance}"
 
     @on("fuxi.output_lost")
-    def _output_lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
+    def _on_output_lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
         self._set_back_ns[fact.app] = now_ns
 
     @on("fuxi.job_started")
-    def _job_started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
+    def _on_job_started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
         if fact.attempt > 1 and fact.adopted < sum(name[1] == fact.job for name in self._busy):
             self._set_back_ns[fact.job] = now_ns
 
     @on("fuxi.tubo_registered")
-    def _on_received(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
+    def _on_tubo_registered(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
         self._known[fact.machine] = max(fact.epoch, self._known.get(fact.machine, 0))
 
     @on("fuxi.machine_evicted")
-    def _lost(self, now_ns: int, fact: trace_facts.MachineEvicted) -> None:
+    def _on_machine_evicted(self, now_ns: int, fact: trace_facts.MachineEvicted) -> None:
         self._given_up[fact.machine] = now_ns
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
 
     @on("operations.requested")
-    def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
+    def _on_operation_requested(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         """Treat a machine as drained from the operator's request on; its application masters may then be moved."""
         if fact.action != "add":
             self._drained[fact.machine] = None
 
     @on("fuxi.machine_enabled")
-    def _returned(self, now_ns: int, fact: facts.MachineEnabled) -> None:
+    def _on_machine_enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         if fact.reason == "drained":
             self._drained.pop(fact.machine, None)
 
     @on("fuxi.granted")
-    def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
+    def _on_granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if fact.count < 0:
             key = (fact.app, fact.unit, fact.machine)
             self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
             self._owed[key] = self._owed.get(key, 0) - fact.count
 
     @on("fuxi.instance_ended")
-    def _note_surrender(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
+    def _on_instance_ended(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
         """Allow one stop for each revocation: the JobMaster may not know that the Tubo has enforced it on another."""
         number = self._task_numbers.get((fact.job, fact.task))
         if fact.reason != "taken back" or number is None:
@@ -159,27 +159,27 @@ class HealthyProcessesContinue(Invariant):
             self._surrendered[fact.job, fact.machine, f"{number}/{fact.instance}/{fact.attempt}"] = None
 
     @on("fuxi.units_recalled")
-    def _recalled(self, now_ns: int, fact: facts.UnitsRecalled) -> None:
+    def _on_units_recalled(self, now_ns: int, fact: facts.UnitsRecalled) -> None:
         self._asked[fact.app, fact.machine] = None
 
     @on("fuxi.disabled_counted")
-    def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
+    def _on_disabled_counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self._disabled |= dict.fromkeys(fact.machines.split())
 
     # Probes
 
     @on("kuafu.call_made")
-    def _call_made(self, now_ns: int, fact: kuafu_facts.CallMade) -> None:
+    def _on_call_made(self, now_ns: int, fact: kuafu_facts.CallMade) -> None:
         if fact.method == "fuxi.Probe":
             self._unanswered[fact.number] = fact.address, now_ns
 
     @on("kuafu.call_ended")
-    def _call_ended(self, now_ns: int, fact: kuafu_facts.CallEnded) -> None:
+    def _on_call_ended(self, now_ns: int, fact: kuafu_facts.CallEnded) -> None:
         if not fact.error:
             self._unanswered.pop(fact.number, None)
 
     @on("fuxi.probes_timed_out")
-    def _timed_out(self, now_ns: int, fact: trace_facts.ProbesTimedOut) -> None:
+    def _on_probes_timed_out(self, now_ns: int, fact: trace_facts.ProbesTimedOut) -> None:
         """Accept a timeout only if Kuafu confirms that the probes were sent that long ago, and got no answer."""
         self.evaluated += 1
         probes = [self._unanswered.get(number, ("", now_ns)) for number in vector_of(fact.probes)]
@@ -196,34 +196,34 @@ class HealthyProcessesContinue(Invariant):
     # The locks of services
 
     @on("fuxi.lock_watched")
-    def _lock_watched(self, now_ns: int, fact: trace_facts.LockWatched) -> None:
+    def _on_lock_watched(self, now_ns: int, fact: trace_facts.LockWatched) -> None:
         if request := self._lock_requests.get(_name_session(fact.app, fact.attempt)):
             request.due_ns = min(request.due_ns, now_ns + fact.grace_ns)
 
     @on("nuwa.session_opened")
-    def _session_opened(self, now_ns: int, fact: nuwa_facts.SessionOpened) -> None:
+    def _on_session_opened(self, now_ns: int, fact: nuwa_facts.SessionOpened) -> None:
         if request := self._lock_requests.get(fact.owner):
             request.session = fact.session
 
     @on("nuwa.operation")
-    def _operation_ended(self, now_ns: int, fact: nuwa_facts.Operation) -> None:
+    def _on_nuwa_operation(self, now_ns: int, fact: nuwa_facts.Operation) -> None:
         request = self._lock_requests.get(fact.owner)
         if request and fact.op == "create" and not fact.error and now_ns < request.due_ns:
             request.is_made_in_time |= fact.path.startswith(f"/fuxi/services/{request.app}/master/candidate-")
 
     @on("nuwa.session_expired", "nuwa.session_lost")
-    def _session_ended(self, now_ns: int, fact: nuwa_facts.SessionExpired | nuwa_facts.SessionLost) -> None:
+    def _on_session_ended(self, now_ns: int, fact: nuwa_facts.SessionExpired | nuwa_facts.SessionLost) -> None:
         for request in self._lock_requests.values():
             request.is_session_over |= request.session == fact.session
 
     # Work
 
     @on("fuxi.work_started")
-    def _work(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
+    def _on_work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self._busy[name_of(fact)] = fact.piece
 
     @on("fuxi.work_done")
-    def _work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
+    def _on_work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
         self._busy.pop(name_of(fact), None)
         if fact.ok:
             name = name_of(fact)
@@ -234,7 +234,7 @@ class HealthyProcessesContinue(Invariant):
     # Processes
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         # A process may still start after its machine was declared dead, if it was allowed before.
         self._started_ns[name_of(fact)] = now_ns if fact.machine in self._known else -1
         if fact.unit == 0:
@@ -242,7 +242,7 @@ class HealthyProcessesContinue(Invariant):
             self._lock_requests[_name_session(fact.app, fact.worker)] = _LockRequest(fact.app)
 
     @on("fuxi.master_requested")
-    def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
+    def _on_master_requested(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         """Flag an application master as duplicated if the FuxiMaster starts another while knowing it is alive."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
@@ -252,7 +252,7 @@ class HealthyProcessesContinue(Invariant):
                 self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         name = name_of(fact)
         piece = self._busy.pop(name, "")
         doubled = self._doubled.pop(name, "")
@@ -312,7 +312,7 @@ class HealthyProcessesContinue(Invariant):
         )
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         for name in [process for process in self._started_ns if process[0] == fact.machine]:
             del self._started_ns[name]
             self._busy.pop(name, None)

@@ -46,12 +46,12 @@ class GangsStartTogether(Invariant):
         self._unchecked: Launch | None = None
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.is_gang:
             self._sizes[fact.app, fact.number] = fact.instances
 
     @on("fuxi.unit_requests")
-    def _requests(self, now_ns: int, fact: trace_facts.UnitRequests) -> None:
+    def _on_unit_requests(self, now_ns: int, fact: trace_facts.UnitRequests) -> None:
         if fact.granted and (fact.app, fact.unit - 1) in self._sizes:
             self.evaluated += 1
             if fact.wanted:
@@ -59,7 +59,7 @@ class GangsStartTogether(Invariant):
                 self.violate(now_ns, f"{text}, and waits for {fact.wanted} more")
 
     @on("fuxi.instance_dispatched")
-    def _dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
+    def _on_instance_dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         launch = Launch(fact.app, fact.task, fact.incarnation, now_ns)
         if launch != self._unchecked:
             self.at_end(now_ns)
@@ -68,11 +68,11 @@ class GangsStartTogether(Invariant):
             self._unchecked = launch
 
     @on("fuxi.work_started")
-    def _started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
+    def _on_work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self.at_end(now_ns)
 
     @on("fuxi.work_done")
-    def _done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
+    def _on_work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
         if fact.ok and (fact.app, fact.unit - 1) in self._sizes:
             self.finished.add((fact.app, fact.piece.rpartition("/")[0]))
 
@@ -107,15 +107,15 @@ class BrokenGangsStop(EventualInvariant):
         self._running: dict[tuple[str, str, int], str] = {}
 
     @on("fuxi.work_started")
-    def _started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
+    def _on_work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self._running[fact.machine, fact.app, fact.worker] = fact.piece
 
     @on("fuxi.work_done", "fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: trace_facts.WorkDone | facts.ProcessEnded) -> None:
+    def _on_work_ended(self, now_ns: int, fact: trace_facts.WorkDone | facts.ProcessEnded) -> None:
         self._running.pop((fact.machine, fact.app, fact.worker), None)
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._running = {worker: piece for worker, piece in self._running.items() if worker[0] != fact.machine}
 
     def open(self, now_ns: int) -> Iterator[Open]:

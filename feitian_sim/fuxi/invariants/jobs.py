@@ -66,7 +66,7 @@ class CommittedOnce(Invariant):
         self.jobs: dict[str, ObservedJob] = {}
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, ObservedJob())
         if fact.incarnation > job.incarnation:
             job.incarnation = fact.incarnation
@@ -76,14 +76,14 @@ class CommittedOnce(Invariant):
         job.after[fact.number] = tuple(map(int, fact.after.split(","))) if fact.after else ()
 
     @on("fuxi.instance_restored")
-    def _restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
+    def _on_instance_restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
         job = self.jobs[fact.app]
         if fact.incarnation == job.incarnation:
             job.missing.pop((fact.task, fact.instance), None)
             job.committed.setdefault(fact.task, {})[fact.instance] = None
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
+    def _on_instance_committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         self.evaluated += 1
         job = self.jobs[fact.app]
         task = job.numbers[fact.task]
@@ -102,7 +102,7 @@ class CommittedOnce(Invariant):
         job.committed.setdefault(task, {})[fact.instance] = None
 
     @on("fuxi.output_lost")
-    def _lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
+    def _on_output_lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
         job = self.jobs[fact.app]
         if fact.incarnation == job.incarnation:
             task = job.numbers[fact.task]
@@ -110,7 +110,7 @@ class CommittedOnce(Invariant):
             job.missing.pop((task, fact.instance), None)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
+    def _on_job_ended(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         job = self.jobs.get(fact.job)
         if not fact.ok or job is None or fact.attempt < job.incarnation:
@@ -135,7 +135,7 @@ class InputsFirst(Invariant):
         self._seen = seen
 
     @on("fuxi.instance_dispatched")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
+    def _on_instance_dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         job = self._seen.jobs[fact.app]
         if fact.incarnation < job.incarnation or not job.after[fact.task]:
             return
@@ -164,7 +164,7 @@ class CommitsAreDurable(Invariant):
         self._ended: dict[str, None] = {}
 
     @on("fuxi.instance_dispatched")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
+    def _on_instance_dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         self.evaluated += 1
         job = self._seen.jobs[fact.app]
         text = f"instance {fact.instance} of {fact.app}, task {fact.task}, attempt {fact.attempt}"
@@ -176,14 +176,14 @@ class CommitsAreDurable(Invariant):
         self._given[key] = (fact.machine, fact.worker)
 
     @on("fuxi.work_started")
-    def _work(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
+    def _on_work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self.evaluated += 1
         if (fact.app, fact.piece) in self._launched:
             self.violate(now_ns, f"{fact.piece} of {fact.app} was started twice, now on {fact.machine}")
         self._launched[fact.app, fact.piece] = None
 
     @on("fuxi.job_started")
-    def _started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
+    def _on_job_started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
         job = self._seen.jobs.get(fact.job)
         if job is None or fact.attempt != job.incarnation or fact.attempt == 1 or fact.job in self._ended:
             return
@@ -194,7 +194,7 @@ class CommitsAreDurable(Invariant):
             )
 
     @on("fuxi.app_ended")
-    def _over(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._ended[fact.app] = None
         self._given = {key: worker for key, worker in self._given.items() if key[0] != fact.app}
         self._launched = {key: None for key in self._launched if key[0] != fact.app}
@@ -219,15 +219,15 @@ class BadMachinesAreAvoided(Invariant):
         self._avoids: dict[tuple[str, int], dict[str, None]] = {}
 
     @on("fuxi.machine_avoided")
-    def _bad(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
+    def _on_machine_avoided(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
         self._avoids.setdefault((fact.app, fact.incarnation), {})[fact.machine] = None
 
     @on("fuxi.machine_cleared")
-    def _cleared(self, now_ns: int, fact: job_facts.MachineCleared) -> None:
+    def _on_machine_cleared(self, now_ns: int, fact: job_facts.MachineCleared) -> None:
         self._avoids.get((fact.app, fact.incarnation), {}).pop(fact.machine, None)
 
     @on("fuxi.instance_dispatched")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
+    def _on_instance_dispatched(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         avoided = self._avoids.get((fact.app, fact.incarnation))
         if avoided:
             self.evaluated += 1
@@ -251,12 +251,12 @@ class OnlyFailuresCount(Invariant):
         self._failed: Counter[str] = Counter()
 
     @on("fuxi.instance_ended")
-    def _attempt(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
+    def _on_instance_ended(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
         if not fact.ok and fact.reason not in _NO_FAILURES:
             self._failed[fact.job] += 1
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
+    def _on_job_ended(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         if fact.failed > self._failed[fact.job]:
             self.violate(now_ns, f"{fact.job} counts {fact.failed} failed attempts, and had {self._failed[fact.job]}")
@@ -279,7 +279,7 @@ class JobsEnd(Invariant):
         self._due_ns = config.liveness.after + config.converge
 
     @on("fuxi.load_account")
-    def _account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
+    def _on_load_account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
         if now_ns < self._due_ns or self._recoverable.rejection_reason():
             return
         self.evaluated += 1

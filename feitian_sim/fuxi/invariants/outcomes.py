@@ -44,21 +44,21 @@ class OutcomesAreTrue(Invariant):
         self._packages: dict[str, None] = {}
 
     @on("fuxi.piece_stored")
-    def _stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
+    def _on_piece_stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
         self._packages[fact.package] = None
 
     @on("fuxi.master_requested")
-    def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
+    def _on_master_requested(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         self._masters[fact.app] += 1
         if fact.app in self._rejected:
             self.violate(now_ns, f"{fact.app} is started, but was reported to its user as rejected")
 
     @on("fuxi.job_stop_requested")
-    def _stop_requested(self, now_ns: int, fact: loads_facts.JobStopRequested) -> None:
+    def _on_job_stop_requested(self, now_ns: int, fact: loads_facts.JobStopRequested) -> None:
         self._causes[fact.job, "stopped"] = None
 
     @on("fuxi.job_ended")
-    def _reported(self, now_ns: int, fact: job_facts.JobEnded) -> None:
+    def _on_job_ended(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         missing = _NO_PACKAGE.search(fact.reason)
         if missing and missing[1] in self._packages:
             self.violate(now_ns, f"{fact.job} failed for a package that exists: {fact.reason}")
@@ -67,7 +67,7 @@ class OutcomesAreTrue(Invariant):
             self._causes[fact.job, fact.reason] = None
 
     @on("fuxi.app_ended")
-    def _persisted(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         if fact.app in self._ended:
             self.violate(now_ns, f"{fact.app} has ended for the second time")
         self._ended[fact.app] = fact
@@ -75,7 +75,7 @@ class OutcomesAreTrue(Invariant):
             self._evaluate(now_ns, fact.app, fact.ok, fact.reason, "the FuxiMaster has recorded")
 
     @on("fuxi.job_answered")
-    def _answered(self, now_ns: int, fact: loads_facts.JobAnswered) -> None:
+    def _on_job_answered(self, now_ns: int, fact: loads_facts.JobAnswered) -> None:
         if fact.answer == "stop":
             self._stopped[fact.job] = None
         elif fact.answer == "rejected":
@@ -114,15 +114,15 @@ class EndedApplicationsLeave(ProcessInvariant):
         self._ended_ns: dict[str, int] = {}
 
     @on("fuxi.app_ended")
-    def _over(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._ended_ns.setdefault(fact.app, now_ns)
 
     @on("fuxi.job_answered")
-    def _answered(self, now_ns: int, fact: loads_facts.JobAnswered) -> None:
+    def _on_job_answered(self, now_ns: int, fact: loads_facts.JobAnswered) -> None:
         self._ended_ns.setdefault(fact.job, now_ns)
 
     @on("fuxi.machine_booked")
-    def _booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
+    def _on_machine_booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
         core = self.core
         since_ns = max(self._ended_ns.get(fact.app, now_ns), core.healed_ns)
         if fact.at_master and now_ns - since_ns >= core.bound_ns and self._can_stop(fact.machine) and core.is_healthy:

@@ -63,28 +63,28 @@ class OneAttemptIsVisible(Invariant):
         self.outcomes: dict[str, bool] = {}
 
     @on("fuxi.output_started")
-    def _started(self, now_ns: int, fact: job_facts.OutputStarted) -> None:
+    def _on_output_started(self, now_ns: int, fact: job_facts.OutputStarted) -> None:
         self._announced[fact.path] = fact
         self._jobs.setdefault(fact.app, _JobOutput()).hidden[fact.path] = fact
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         self._task_numbers[fact.app, fact.task] = fact.number
 
     @on("fuxi.instance_restored")
-    def _restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
+    def _on_instance_restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
         if fact.app in self._jobs:
             self._jobs[fact.app].committed.add((fact.task, fact.instance))
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
+    def _on_instance_committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         if fact.app in self._jobs:
             task = self._task_numbers[fact.app, fact.task]
             self._jobs[fact.app].committed.add((task, fact.instance))
             self._jobs[fact.app].winners.setdefault((task, fact.instance), fact.attempt)
 
     @on("pangu.record_chosen")
-    def _logged(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         # Each master applies every record.
         if fact.index <= self._last_index:
             return
@@ -113,7 +113,7 @@ class OneAttemptIsVisible(Invariant):
             self.violate(now_ns, f"{path} of {_describe(file)}, is visible, but attempt {winner} was committed")
 
     @on("fuxi.app_ended")
-    def _ended(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self.outcomes[fact.app] = fact.ok
         if fact.ok and fact.app in self._jobs:
             job = self._jobs[fact.app]

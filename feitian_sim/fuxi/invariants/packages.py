@@ -38,12 +38,12 @@ class PackageCompleteBeforeUse(Invariant):
         return any(piece in self._pieces.get((disk, package), ()) for disk in self._disks.get(machine, ()))
 
     @on("fuxi.piece_stored")
-    def _stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
+    def _on_piece_stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
         self._disks.setdefault(fact.machine, {})[fact.disk] = None
         self._pieces.setdefault((fact.disk, fact.package), {})[fact.piece] = None
 
     @on("fuxi.package_unpacked")
-    def _ready(self, now_ns: int, fact: trace_facts.PackageUnpacked) -> None:
+    def _on_package_unpacked(self, now_ns: int, fact: trace_facts.PackageUnpacked) -> None:
         self._unpacked[fact.disk, fact.package] = None
         there = len(self._pieces.get((fact.disk, fact.package), ()))
         self.evaluated += 1
@@ -52,22 +52,22 @@ class PackageCompleteBeforeUse(Invariant):
             self.violate(now_ns, text)
 
     @on("fuxi.package_used")
-    def _used(self, now_ns: int, fact: trace_facts.PackageUsed) -> None:
+    def _on_package_used(self, now_ns: int, fact: trace_facts.PackageUsed) -> None:
         self.evaluated += 1
         if not any((disk, fact.package) in self._unpacked for disk in self._disks.get(fact.machine, ())):
             text = f"{fact.app}/{fact.unit}#{fact.worker} was started on {fact.machine}, where {fact.package} is not"
             self.violate(now_ns, text)
 
     @on("hardware.disk_failed")
-    def _failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
-        self._lost(fact.disk)
+    def _on_disk_failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
+        self._forget_disk(fact.disk)
 
     @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage == "wiped":
-            self._lost(fact.disk)
+            self._forget_disk(fact.disk)
 
-    def _lost(self, disk: str) -> None:
+    def _forget_disk(self, disk: str) -> None:
         self._pieces = {key: pieces for key, pieces in self._pieces.items() if key[0] != disk}
         self._unpacked = {key: None for key in self._unpacked if key[0] != disk}
 
@@ -87,7 +87,7 @@ class OnlyStoredBlocksAreSent(Invariant):
         self._kept = kept
 
     @on("fuxi.piece_forwarded")
-    def _forwarded(self, now_ns: int, fact: trace_facts.PieceForwarded) -> None:
+    def _on_piece_forwarded(self, now_ns: int, fact: trace_facts.PieceForwarded) -> None:
         self.evaluated += 1
         if not self._kept.has(fact.machine, fact.package, fact.piece):
             self.violate(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")

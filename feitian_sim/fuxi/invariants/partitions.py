@@ -47,11 +47,11 @@ class OneOwner(Invariant):
         self._until: dict[tuple[str, int], int] = {}
 
     @on("fuxi.service_lease")
-    def _leased(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
+    def _on_service_lease(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
         self._until[fact.app, fact.worker] = fact.until_ns
 
     @on("fuxi.partition_loaded")
-    def _loaded(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
+    def _on_partition_loaded(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
         self.evaluated += 1
         owned = self._owned.setdefault(fact.app, {})
         until_ns = self._until.get((fact.app, fact.worker), 0)
@@ -70,11 +70,11 @@ class OneOwner(Invariant):
         owned[fact.partition, fact.token] = _Owned(fact.partition, fact.low, high, fact.worker, fact.machine, fact.token)
 
     @on("fuxi.partition_unloaded")
-    def _unloaded(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
+    def _on_partition_unloaded(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
         self._owned.get(fact.app, {}).pop((fact.partition, fact.token), None)
 
     @on("fuxi.request_served")
-    def _served(self, now_ns: int, fact: service_facts.RequestServed) -> None:
+    def _on_request_served(self, now_ns: int, fact: service_facts.RequestServed) -> None:
         self.evaluated += 1
         owned = self._owned.get(fact.app, {}).get((fact.partition, fact.token))
         if owned is None or owned.worker != fact.worker:
@@ -99,7 +99,7 @@ class KeySpaceIsCovered(Invariant):
         self._given: dict[tuple[str, int], tuple[int, int]] = {}
 
     @on("fuxi.table_written")
-    def _table(self, now_ns: int, fact: service_facts.TableWritten) -> None:
+    def _on_table_written(self, now_ns: int, fact: service_facts.TableWritten) -> None:
         self.evaluated += 1
         what = f"table {fact.number} of {fact.app} by master {fact.attempt}"
         before = self._written.get(fact.app, (0, -1))
@@ -142,7 +142,7 @@ class WritesAreRead(Invariant):
         self._answers: dict[tuple[str, str], list[tuple[int, int]]] = {}
 
     @on("fuxi.key_answered")
-    def _answered(self, now_ns: int, fact: loads_facts.KeyAnswered) -> None:
+    def _on_key_answered(self, now_ns: int, fact: loads_facts.KeyAnswered) -> None:
         self.evaluated += 1
         answers = self._answers.setdefault((fact.app, fact.key), [(-1, 0)])
         known = next(count for at_ns, count in reversed(answers) if at_ns < fact.start_ns)
@@ -154,7 +154,7 @@ class WritesAreRead(Invariant):
             answers.append((now_ns, fact.count))
 
     @on("fuxi.key_written")
-    def _written(self, now_ns: int, fact: service_facts.KeyWritten) -> None:
+    def _on_key_written(self, now_ns: int, fact: service_facts.KeyWritten) -> None:
         self.evaluated += 1
         writes = self._writes.setdefault(fact.app, {})
         before = writes.get(fact.key, 0)
@@ -166,7 +166,7 @@ class WritesAreRead(Invariant):
         writes[fact.key] = fact.count
 
     @on("fuxi.keys_read")
-    def _read(self, now_ns: int, fact: service_facts.KeysRead) -> None:
+    def _on_keys_read(self, now_ns: int, fact: service_facts.KeysRead) -> None:
         self.evaluated += 1
         counts = dict(entry.split(":") for entry in fact.counts.split(",") if entry)
         for key, found in counts.items():

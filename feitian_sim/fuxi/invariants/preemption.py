@@ -28,7 +28,7 @@ class LowestPriorityIsPreempted(Invariant):
     remedy = _REMEDY
 
     @on("fuxi.displaced")
-    def _displaced(self, now_ns: int, fact: Displaced) -> None:
+    def _on_displaced(self, now_ns: int, fact: Displaced) -> None:
         self.evaluated += 1
         if fact.unit == 0:
             self.violate(now_ns, f"the master of {fact.app} on {fact.machine} was preempted")
@@ -55,7 +55,7 @@ class PreemptionsAreNeeded(Invariant):
     remedy = _REMEDY
 
     @on("fuxi.displaced")
-    def _displaced(self, now_ns: int, fact: Displaced) -> None:
+    def _on_displaced(self, now_ns: int, fact: Displaced) -> None:
         self.evaluated += 1
         for entry in fact.limits.split():
             for freed, claimed, left in zip(*map(vector_of, entry.split(":")), strict=True):

@@ -91,15 +91,15 @@ class FirstRequestIsProtected(Invariant):
         self._untouched: dict[str, int] = {}
 
     @on("fuxi.unit_holds")
-    def _unit_holds(self, now_ns: int, fact: UnitHolds) -> None:
+    def _on_unit_holds(self, now_ns: int, fact: UnitHolds) -> None:
         self._holds.append(fact)
 
     @on("fuxi.unit_requests")
-    def _unit_requests(self, now_ns: int, fact: UnitRequests) -> None:
+    def _on_unit_requests(self, now_ns: int, fact: UnitRequests) -> None:
         self._requests.append(fact)
 
     @on("fuxi.queue_changed")
-    def _changed(self, now_ns: int, fact: QueueChanged) -> None:
+    def _on_queue_changed(self, now_ns: int, fact: QueueChanged) -> None:
         holds, requests, self._holds, self._requests = self._holds, sorted(self._requests, key=_rank), [], []
         is_steady = fact.is_steady and self._was_steady.get(fact.epoch, True)
         self._was_steady[fact.epoch] = fact.is_steady
@@ -163,7 +163,7 @@ class MastersKeepTheirShare(Invariant):
         self._admitted: set[tuple[int, str]] = set()
 
     @on("fuxi.masters_counted")
-    def _counted(self, now_ns: int, fact: MastersCounted) -> None:
+    def _on_masters_counted(self, now_ns: int, fact: MastersCounted) -> None:
         masters = {app: vector_of(vector) for app, _, vector in (entry.rpartition(":") for entry in fact.jobs.split())}
         masters = {app: vector for app, vector in masters.items() if any(vector)}
         new = [app for app in fact.starting.split() if app in masters and (fact.epoch, app) not in self._admitted]

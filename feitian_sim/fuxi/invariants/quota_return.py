@@ -61,26 +61,26 @@ class BorrowedQuotaIsReclaimed(Invariant):
         self._left_before: dict[tuple[str, int, str], None] = {}
 
     @on("fuxi.adjusted")
-    def _adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
+    def _on_adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
         self._left_before = self._left if fact.epoch == self._epoch else {}
         self._left = {}
         self._epoch, self._preempts = fact.epoch, fact.preempts
         self._groups, self._coming, self._held = {}, {}, {}
 
     @on("fuxi.group_status")
-    def _group_status(self, now_ns: int, fact: trace_facts.GroupStatus) -> None:
+    def _on_group_status(self, now_ns: int, fact: trace_facts.GroupStatus) -> None:
         self._groups[fact.group] = _Group(vector_of(fact.stays), vector_of(fact.claimed), vector_of(fact.minimum))
 
     @on("fuxi.machine_free")
-    def _is_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
+    def _on_machine_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
         self._coming[fact.machine] = vector_of(fact.coming)
 
     @on("fuxi.group_holds")
-    def _holds(self, now_ns: int, fact: trace_facts.GroupHolds) -> None:
+    def _on_group_holds(self, now_ns: int, fact: trace_facts.GroupHolds) -> None:
         self._held.setdefault(fact.machine, {})[fact.group] = fact
 
     @on("fuxi.unit_waits")
-    def _waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
+    def _on_unit_waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
         if fact.gang > 1 or fact.held_by == "master-share":
             return
         vector = vector_of(fact.vector)

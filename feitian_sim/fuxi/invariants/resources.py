@@ -52,11 +52,11 @@ class NoOvercommit(Invariant):
         self._there: dict[Name, tuple[int, ...]] = {}
 
     @on("fuxi.machine_offered")
-    def _offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
+    def _on_machine_offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
         self._free.setdefault(fact.machine, list(vector_of(fact.vector)))
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
         vector = self._there[name_of(fact)] = vector_of(fact.vector)
         free = self._free[fact.machine]
@@ -67,17 +67,17 @@ class NoOvercommit(Invariant):
                 self.violate(now_ns, f"{text} capacity in dimension {place} by {-free[place]}")
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
-        self._gone(name_of(fact))
+    def _on_process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+        self._release(name_of(fact))
 
-    def _gone(self, name: Name) -> None:
+    def _release(self, name: Name) -> None:
         for place, amount in enumerate(self._there.pop(name, ())):
             self._free[name[0]][place] += amount
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         for name in [process for process in self._there if process[0] == fact.machine]:
-            self._gone(name)
+            self._release(name)
 
 
 class QuotaIsKept(Invariant):
@@ -90,7 +90,7 @@ class QuotaIsKept(Invariant):
     remedy = _REMEDY
 
     @on("fuxi.group_charged")
-    def _charged(self, now_ns: int, fact: trace_facts.GroupCharged) -> None:
+    def _on_group_charged(self, now_ns: int, fact: trace_facts.GroupCharged) -> None:
         self.evaluated += 1
         for place, maximum in enumerate(vector_of(fact.maximum)):
             used = vector_of(fact.used)[place]
@@ -124,17 +124,17 @@ class AccountingBalances(Invariant):
         "fuxi.machine_evicted",
         "fuxi.master_stopped",
     )
-    def _change(self, now_ns: int, fact: Fact) -> None:
+    def _on_allocation_changed(self, now_ns: int, fact: Fact) -> None:
         self._changed_ns = max(self._changed_ns, now_ns)
 
     @on("fuxi.accounting_audited")
-    def _audited(self, now_ns: int, fact: trace_facts.AccountingAudited) -> None:
+    def _on_accounting_audited(self, now_ns: int, fact: trace_facts.AccountingAudited) -> None:
         self.evaluated += 1
         if fact.problem:
             self.violate(now_ns, f"{fact.process}: {fact.problem}")
 
     @on("fuxi.machine_booked")
-    def _booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
+    def _on_machine_booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
         if fact.machine not in self._core or now_ns - self._changed_ns < self._AT_REST_NS:
             return
         self.evaluated += 1
@@ -158,27 +158,27 @@ class NoGrantsOnDisabledMachines(Invariant):
         self._disabled: dict[int, dict[str, None]] = {}
 
     @on("fuxi.tubo_registered")
-    def _serves(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
+    def _on_tubo_registered(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
         self._disabled.setdefault(fact.epoch, {})
 
     @on("fuxi.master_stopped")
-    def _stopped(self, now_ns: int, fact: facts.MasterStopped) -> None:
+    def _on_master_stopped(self, now_ns: int, fact: facts.MasterStopped) -> None:
         self._disabled.pop(fact.epoch, None)
 
     @on("fuxi.machine_enabled")
-    def _enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
+    def _on_machine_enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         for disabled in self._disabled.values():
             disabled.pop(fact.machine, None)
 
     @on("fuxi.disabled_counted")
-    def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
+    def _on_disabled_counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self.evaluated += 1
         disabled = self._disabled[fact.epoch] = dict.fromkeys(fact.machines.split())
         if len(disabled) > fact.maximum:
             self.violate(now_ns, f"{len(disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}")
 
     @on("fuxi.granted")
-    def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
+    def _on_granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if fact.count > 0 and any(self._disabled.values()):
             self.evaluated += 1
             if all(fact.machine in disabled for disabled in self._disabled.values()):
@@ -200,16 +200,16 @@ class WorkConserving(Invariant):
         self._free: dict[str, tuple[int, ...]] = {}
 
     @on("fuxi.adjusted")
-    def _adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
+    def _on_adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
         # A deposed FuxiMaster may adjust at the same instant as its successor, and knows other machines.
         self._free.clear()
 
     @on("fuxi.machine_free")
-    def _is_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
+    def _on_machine_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
         self._free[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.unit_waits")
-    def _waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
+    def _on_unit_waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
         missing = fact.gang or 1
         if 0 <= fact.room < missing or fact.held_by:
             return
@@ -244,33 +244,33 @@ class ProcessesAreWatched(Invariant):
         self._crashed_ns: dict[str, int] = {}
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
         if name_of(fact) in self._there:
             self.violate(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} was started twice")
         self._there[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self.evaluated += 1
         if self._there.pop(name_of(fact), 0) == 0 and self._crashed_ns.get(fact.machine) != now_ns:
             self.violate(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended but was not running")
-        self._late(now_ns, name_of(fact), self._over.pop(name_of(fact), now_ns))
+        self._check_deadline(now_ns, name_of(fact), self._over.pop(name_of(fact), now_ns))
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._crashed_ns[fact.machine] = now_ns
         for name in [process for process in self._there if process[0] == fact.machine]:
             del self._there[name]
             self._over.pop(name, None)
 
     @on("fuxi.memory_overused")
-    def _overused(self, now_ns: int, fact: trace_facts.MemoryOverused) -> None:
+    def _on_memory_overused(self, now_ns: int, fact: trace_facts.MemoryOverused) -> None:
         # Before the core is healed, the Tubo may be paused or die.
         if self._healed_ns is not None and now_ns >= self._healed_ns and fact.machine in self._core:
             self._over.setdefault(name_of(fact), fact.due_ns)
 
-    def _late(self, now_ns: int, name: Name, due_ns: int) -> None:
+    def _check_deadline(self, now_ns: int, name: Name, due_ns: int) -> None:
         self.evaluated += 1
         if now_ns > due_ns + self._GONE_WITHIN_NS:
             machine, app, unit, worker = name
@@ -280,4 +280,4 @@ class ProcessesAreWatched(Invariant):
     def at_end(self, now_ns: int) -> None:
         """Report memory-overusing processes that should have been killed by the end of the run."""
         for name, due_ns in self._over.items():
-            self._late(now_ns, name, due_ns)
+            self._check_deadline(now_ns, name, due_ns)

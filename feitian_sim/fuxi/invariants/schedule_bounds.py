@@ -77,14 +77,14 @@ class CriticalPathBound(Invariant):
         self.jobs: dict[str, JobTimes] = {}
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, JobTimes(now_ns))
         if fact.number not in job.tasks:
             job.numbers[fact.task] = fact.number
             job.tasks[fact.number] = TaskTimes(vector_of(fact.vector), vector_of(fact.after), vector_of(fact.along))
 
     @on("fuxi.instance_drawn")
-    def _drawn(self, now_ns: int, fact: job_facts.InstanceDrawn) -> None:
+    def _on_instance_drawn(self, now_ns: int, fact: job_facts.InstanceDrawn) -> None:
         times_ns = self.jobs[fact.app].tasks[fact.task].times_ns
         before_ns = times_ns.setdefault(fact.instance, fact.compute_ns)
         if before_ns != fact.compute_ns:
@@ -94,7 +94,7 @@ class CriticalPathBound(Invariant):
             )
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
+    def _on_instance_committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         job = self.jobs.get(fact.app)
         if job is None:
             return
@@ -105,7 +105,7 @@ class CriticalPathBound(Invariant):
         self._evaluate(now_ns, text, now_ns - job.since_ns, min_ns)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
+    def _on_job_ended(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self.jobs.get(fact.job)
         if job is not None and fact.ok:
             self.evaluated += 1
@@ -117,7 +117,7 @@ class CriticalPathBound(Invariant):
             self.violate(now_ns, f"{what} {took} after its job started, but its chain takes {minimum}")
 
     @on("fuxi.app_ended")
-    def _forgotten(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self.jobs.pop(fact.app, None)
 
 
@@ -146,11 +146,11 @@ class CapacityBound(Invariant):
         self._ended: list[tuple[int, tuple[int, ...]]] = []
 
     @on("fuxi.machine_offered")
-    def _offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
+    def _on_machine_offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
         self._capacity[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.task_planned")
-    def _on_started(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+    def _on_task_planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.app in self._over_already:
             return
         if not self._open:
@@ -159,12 +159,12 @@ class CapacityBound(Invariant):
         self._open[fact.app] = None
 
     @on("fuxi.app_ended")
-    def _closed(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._open.pop(fact.app, None)
         self._over_already.pop(fact.app, None)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
+    def _on_job_ended(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self._chains.jobs.get(fact.job)
         if job is None or not fact.ok or fact.job not in self._open:
             return

@@ -72,7 +72,7 @@ class PartitionsAreServed(EventualInvariant):
         self.places: dict[str, loads_facts.ServicePlaces] = {}
 
     @on("fuxi.service_places")
-    def _submitted(self, now_ns: int, fact: loads_facts.ServicePlaces) -> None:
+    def _on_service_places(self, now_ns: int, fact: loads_facts.ServicePlaces) -> None:
         self.places[fact.load] = fact
 
     @on("fuxi.partition_preloaded")
@@ -80,7 +80,7 @@ class PartitionsAreServed(EventualInvariant):
         self._preloaded.setdefault(fact.app, {}).update(dict.fromkeys(fact.paths.split(), (fact.low, fact.high)))
 
     @on("fuxi.table_written")
-    def _table(self, now_ns: int, fact: service_facts.TableWritten) -> None:
+    def _on_table_written(self, now_ns: int, fact: service_facts.TableWritten) -> None:
         for row in filter(None, fact.rows.split(",")):
             number, keys, *_ = row.split(":")
             low, _, high = keys.partition("-")
@@ -107,17 +107,17 @@ class PartitionsAreServed(EventualInvariant):
         return any(_overlap(keys, other) for other in lost)
 
     @on("fuxi.service_wanted")
-    def _wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
+    def _on_service_wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
         self._packages.setdefault(fact.app, set()).add(fact.package)
         if fact.has_partitions:
             self._bounds.setdefault(fact.app, {"": 0})
 
     @on("fuxi.service_lease")
-    def _leased(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
+    def _on_service_lease(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
         self._until_ns[fact.app, fact.worker] = fact.until_ns
 
     @on("fuxi.partition_loaded")
-    def _load(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
+    def _on_partition_loaded(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
         bounds = self._bounds.get(fact.app, {})
         for key in (fact.low, fact.high):
             bounds.setdefault(key, 0)
@@ -130,11 +130,11 @@ class PartitionsAreServed(EventualInvariant):
         return has_key and self._until_ns.get((partition.app, partition.worker), 0) > now_ns
 
     @on("fuxi.partition_unloaded")
-    def _unload(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
+    def _on_partition_unloaded(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
         self._loaded.get(fact.app, {}).pop((fact.partition, fact.token), None)
 
     @on("fuxi.app_ended")
-    def _stopped(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._bounds.pop(fact.app, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -159,15 +159,17 @@ class ProcessInvariant(EventualInvariant):
         self._running: dict[Name, None] = {}
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self._running[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self._running.pop(name_of(fact), None)
 
     @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_down(
+        self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff
+    ) -> None:
         self._running = {name: None for name in self._running if name[0] != fact.machine}
 
 
@@ -194,29 +196,29 @@ class WorkersAreReplaced(ProcessInvariant):
         return sum(name[1:3] == role for name in self._running)
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
-        super()._started(now_ns, fact)
+    def _on_process_started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+        super()._on_process_started(now_ns, fact)
         role = fact.app, fact.unit
         if role in self._wanted and self._count(role) >= self._wanted[role]:
             self._complete_ns[role] = now_ns
 
     @on("fuxi.service_wanted")
-    def _described(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
+    def _on_service_wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
         self._wanted[fact.app, fact.unit] = fact.instances
         self._packages[fact.app, fact.unit] = fact.package
 
     @on("fuxi.app_submitted")
-    def _submitted(self, now_ns: int, fact: facts.AppSubmitted) -> None:
+    def _on_app_submitted(self, now_ns: int, fact: facts.AppSubmitted) -> None:
         if fact.app_kind == "service":
             # Unit 0 is its master.
             self._wanted[fact.app, 0] = 1
 
     @on("fuxi.app_ended")
-    def _stopped(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._wanted = {role: count for role, count in self._wanted.items() if role[0] != fact.app}
 
     @on("fuxi.units_wanted")
-    def _waits(self, now_ns: int, fact: facts.UnitsWanted) -> None:
+    def _on_units_wanted(self, now_ns: int, fact: facts.UnitsWanted) -> None:
         self.excuse("request-pending", self._overdue.pop((fact.app, fact.unit), None))
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -260,7 +262,7 @@ class RequestsAreAnswered(Invariant):
         self._is_served: dict[tuple[str, int], bool] = {}
 
     @on("fuxi.service_request")
-    def _ended(self, now_ns: int, fact: loads_facts.ServiceRequest) -> None:
+    def _on_service_request(self, now_ns: int, fact: loads_facts.ServiceRequest) -> None:
         core, place = self._core, (fact.load, fact.place)
         is_served = fact.ok and fact.start_ns >= core.healed_ns
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
@@ -269,7 +271,7 @@ class RequestsAreAnswered(Invariant):
             self.violate(now_ns, f"a request of {fact.load}, sent in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
-    def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
+    def _on_unfinished(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
         core = self._core
         waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
         is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns

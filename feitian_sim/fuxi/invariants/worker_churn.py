@@ -52,12 +52,12 @@ class WorkersAreReused(Invariant):
         # By application: the instances that have started, as ``task/instance``.
         self._started: dict[str, set[str]] = {}
 
-    def _of(self, app: str, machine: str, unit: int) -> _Workers:
+    def _get_workers(self, app: str, machine: str, unit: int) -> _Workers:
         return self._workers.setdefault(app, {}).setdefault((machine, unit), _Workers())
 
     @on("fuxi.work_started")
-    def _work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
-        workers, started = self._of(fact.app, fact.machine, fact.unit), self._started.setdefault(fact.app, set())
+    def _on_work_started(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
+        workers, started = self._get_workers(fact.app, fact.machine, fact.unit), self._started.setdefault(fact.app, set())
         instance = fact.piece.rpartition("/")[0]
         is_new_worker, is_first_attempt = fact.worker not in workers.is_idle, instance not in started
         started.add(instance)
@@ -73,37 +73,37 @@ class WorkersAreReused(Invariant):
             self.violate(now_ns, f"{text}; at most {workers.peak} ran at once, and {workers.reclaimed} were reclaimed")
 
     @on("fuxi.work_done")
-    def _work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
-        is_idle = self._of(fact.app, fact.machine, fact.unit).is_idle
+    def _on_work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
+        is_idle = self._get_workers(fact.app, fact.machine, fact.unit).is_idle
         if fact.worker in is_idle:
             is_idle[fact.worker] = fact.ok
 
     @on("fuxi.process_ended")
-    def _process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         workers = self._workers.get(fact.app, {}).get((fact.machine, fact.unit))
         if workers is not None and workers.is_idle.pop(fact.worker, False) and fact.reason == "stopped":
             workers.released += 1
 
     @on("fuxi.units_recalled")
-    def _recalled(self, now_ns: int, fact: facts.UnitsRecalled) -> None:
-        self._of(fact.app, fact.machine, fact.unit).reclaimed += max(0, fact.count)
+    def _on_units_recalled(self, now_ns: int, fact: facts.UnitsRecalled) -> None:
+        self._get_workers(fact.app, fact.machine, fact.unit).reclaimed += max(0, fact.count)
 
     @on("fuxi.granted")
-    def _revoked(self, now_ns: int, fact: facts.UnitsGranted) -> None:
+    def _on_granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if fact.count < 0:
-            self._of(fact.app, fact.machine, fact.unit).reclaimed -= fact.count
+            self._get_workers(fact.app, fact.machine, fact.unit).reclaimed -= fact.count
 
     @on("fuxi.master_requested", "fuxi.output_lost")
-    def _job_disturbed(self, now_ns: int, fact: trace_facts.MasterRequested | job_facts.OutputLost) -> None:
+    def _on_job_disturbed(self, now_ns: int, fact: trace_facts.MasterRequested | job_facts.OutputLost) -> None:
         self._workers.pop(fact.app, None)
 
     @on("fuxi.machine_disabled")
-    def _disabled(self, now_ns: int, fact: facts.MachineDisabled) -> None:
+    def _on_machine_disabled(self, now_ns: int, fact: facts.MachineDisabled) -> None:
         for by_machine in self._workers.values():
             for key in [key for key in by_machine if key[0] == fact.machine]:
                 del by_machine[key]
 
     @on("fuxi.app_ended")
-    def _app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
+    def _on_app_ended(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._workers.pop(fact.app, None)
         self._started.pop(fact.app, None)

@@ -29,16 +29,18 @@ class StoppedWorkersNeverStart(Invariant):
         self._stopped: dict[str, dict[tuple[str, int], int]] = {}
 
     @on("fuxi.worker_command")
-    def _ordered(self, now_ns: int, fact: trace_facts.WorkerCommand) -> None:
+    def _on_worker_command(self, now_ns: int, fact: trace_facts.WorkerCommand) -> None:
         if fact.to_stop:
             self._stopped.setdefault(fact.machine, {}).setdefault((fact.app, fact.worker), now_ns)
 
     @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_down(
+        self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff
+    ) -> None:
         self._stopped.pop(fact.machine, None)
 
     @on("fuxi.process_started", "fuxi.worker_ready")
-    def _runs(self, now_ns: int, fact: facts.ProcessStarted | facts.WorkerReady) -> None:
+    def _on_worker_running(self, now_ns: int, fact: facts.ProcessStarted | facts.WorkerReady) -> None:
         if not fact.unit:
             return
         self.evaluated += 1

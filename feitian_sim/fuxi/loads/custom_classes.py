@@ -26,7 +26,7 @@ HOTSPOT = ("feitian_sim.fuxi.service.hotspot.HotspotPolicy", ("relieve",))
 def of_jobs(path: KeyPath, load: FuxiJobsLoad, data: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
     """Yield the user-defined program classes named by the load's jobs and their tasks."""
     for number, choice in enumerate(load.jobs):
-        top = _written(data, (*path, "jobs", number))
+        top = _locate_job(data, (*path, "jobs", number))
         yield from _of_job(data, top, choice.job, data_file)
 
 
@@ -42,7 +42,7 @@ def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Nam
 
 def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
     if isinstance(job, OwnJob):
-        reported = _at(data, top)
+        reported = _look_up(data, top)
         place = (
             (*top, "kind") if isinstance(reported, Mapping) and is_reference(reported.get("kind")) else (*top, "program")
         )
@@ -69,13 +69,13 @@ def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False)
             yield Named(place, reference, options, *TASK, path if at_file else place)
 
 
-def _written(data: Any, number: KeyPath) -> KeyPath:
+def _locate_job(data: Any, number: KeyPath) -> KeyPath:
     """The key path of a job, which is written either under ``job`` or directly."""
-    reported = _at(data, number)
+    reported = _look_up(data, number)
     return (*number, "job") if isinstance(reported, Mapping) and "job" in reported else number
 
 
-def _at(data: Any, path: KeyPath) -> Any:
+def _look_up(data: Any, path: KeyPath) -> Any:
     reported = data
     for part in path:
         reported = reported[part]

@@ -52,6 +52,6 @@ class JobAcceptor(Protocol):
         """Return the resource vector that ``machine`` offers to applications."""
         ...
 
-    def known_apps(self) -> Container[str] | None:
+    def get_known_apps(self) -> Container[str] | None:
         """Every application known to the active FuxiMaster, including ended ones; None while no master is active."""
         ...

@@ -53,7 +53,7 @@ class _Shape(StrictModel):
             package = package.format(number=int(name.rpartition("-")[2]))
         return {"resources": {"cpu": self.cpu, "memory": f"{self.memory}B"}, "package": package}
 
-    def _whose(self) -> dict[str, Any]:
+    def _describe_owner(self) -> dict[str, Any]:
         return {"user": self.user, "group": self.group, "priority": self.priority}
 
 
@@ -225,9 +225,9 @@ class JobChoice(StrictModel):
     job: JobTemplate = Field(description="The job.")
 
 
-def _chosen(value: Any) -> Any:
+def _wrap_bare_job(value: Any) -> Any:
     """Wrap a bare job in ``{"job": ...}``, so that it gets the default weight of 1."""
     return value if isinstance(value, JobChoice) or (isinstance(value, Mapping) and "job" in value) else {"job": value}
 
 
-Choice = Annotated[JobChoice, BeforeValidator(_chosen)]
+Choice = Annotated[JobChoice, BeforeValidator(_wrap_bare_job)]

@@ -103,19 +103,19 @@ class Submissions:
         self._sent_count += 1
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
         send = partial(client.submit, plan.name, "job", plan, group=group, size_bytes=size_bytes)
-        again = partial(send, partial(self._resubmitted, client, plan.name))
+        again = partial(send, partial(self._on_resubmission_answered, client, plan.name))
 
-        def taken(answer: object) -> None:
-            self._taken(client, plan.name, ended, again, limit_ns, answer)
+        def on_answer(answer: object) -> None:
+            self._on_submission_answered(client, plan.name, ended, again, limit_ns, answer)
             answered()
 
-        send(taken)
+        send(on_answer)
 
-    def _resubmitted(self, client: JobClient, app: str, answer: object) -> None:
+    def _on_resubmission_answered(self, client: JobClient, app: str, answer: object) -> None:
         if isinstance(answer, Submitted):
             client.end_of(app, partial(self._outcome, app))
         else:
-            self._answered(app, answer, "rejected", str(answer))
+            self._trace_answer(app, answer, "rejected", str(answer))
 
     def _client(self, user: str) -> JobClient:
         clients = self._clients.get(user)
@@ -124,38 +124,38 @@ class Submissions:
             clients = self._clients[user] = [self.cell.client(machine, user) for machine in places]
         return clients[self._sent_count % len(clients)]
 
-    def _taken(
+    def _on_submission_answered(
         self, client: JobClient, app: str, ended: Ended, again: Callable[[], None], limit_ns: int | None, answer: object
     ) -> None:
         since_ns = self._requested.pop(app)
         if not isinstance(answer, Submitted):
             self.rejected += 1
             self._sim.emit(JobRejected(self._name, app, str(answer)))
-            self._answered(app, answer, "rejected", str(answer))
+            self._trace_answer(app, answer, "rejected", str(answer))
             self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
             self._sim.call_later(_ERROR_BACKOFF_NS, ended, False)
             return
         self._kept[app] = since_ns
-        client.end_of(app, partial(self._ended, app, ended, again))
+        client.end_of(app, partial(self._on_job_ended, app, ended, again))
         if limit_ns is not None:
             self._sim.call_later(limit_ns, self._stop, client, app)
 
     def _stop(self, client: JobClient, app: str) -> None:
         if app in self._kept:
             self._sim.emit(JobStopRequested(self._name, app))
-            client.stop(app, lambda answer: self._answered(app, answer, "stop", ""))
+            client.stop(app, lambda answer: self._trace_answer(app, answer, "stop", ""))
 
-    def _answered(self, app: str, answer: object, what: str, reason: str) -> None:
+    def _trace_answer(self, app: str, answer: object, what: str, reason: str) -> None:
         if not isinstance(answer, Denied):
             self._sim.trace(JobAnswered, app, what, reason)
 
     def _outcome(self, app: str, status: object) -> tuple[bool, str]:
         ok = isinstance(status, Status) and status.state == "finished"
         error = "" if ok else (status.reason or status.state) if isinstance(status, Status) else str(status)
-        self._answered(app, status, "finished" if ok else "failed", error)
+        self._trace_answer(app, status, "finished" if ok else "failed", error)
         return ok, error
 
-    def _ended(self, app: str, ended: Ended, again: Callable[[], None], status: object) -> None:
+    def _on_job_ended(self, app: str, ended: Ended, again: Callable[[], None], status: object) -> None:
         ok, error = self._outcome(app, status)
         if self._resubmit_ns is not None:
             self._sim.call_later(self._resubmit_ns, again)
@@ -172,8 +172,8 @@ class Submissions:
     def _requesting(self) -> int:
         return self._count - self.rejected - self.finished - self.failed - len(self._kept)
 
-    def _lost(self) -> list[str]:
-        known = self.cell.known_apps()
+    def _list_lost_jobs(self) -> list[str]:
+        known = self.cell.get_known_apps()
         return [app for app in self._kept if app not in known] if known is not None else []
 
     def _emit(self) -> None:
@@ -186,7 +186,7 @@ class Submissions:
                 finished=self.finished,
                 failed=self.failed,
                 running=len(self._kept),
-                lost=len(self._lost()),
+                lost=len(self._list_lost_jobs()),
             )
         )
         for app, since_ns in (*self._requested.items(), *self._kept.items()):
@@ -197,7 +197,7 @@ class Submissions:
         problems = []
         if self._requesting < 0:
             problems.append(f"load {self._name}: more jobs were answered than the {self._count} submitted")
-        if lost := self._lost():
+        if lost := self._list_lost_jobs():
             problems.append(f"load {self._name}: the FuxiMaster has lost {len(lost)} jobs that it kept: {lost[0]}")
         return problems
 
@@ -240,7 +240,7 @@ class FuxiJobs:
         if isinstance(job, PaperJob | SortJob):
             base = job.name or job.kind
             return lambda number, purpose: job.job(
-                self._named(base, number), context.stream(self.name, f"job-{number}", purpose)
+                self._name_job(base, number), context.stream(self.name, f"job-{number}", purpose)
             )
         if isinstance(job, OwnJob):
             return lambda number, purpose: self._own_job(job, number, context, purpose)
@@ -250,13 +250,13 @@ class FuxiJobs:
         else:
             described = job if isinstance(job, JobDescription) else job.job()
             base = described.name
-        return lambda number, purpose: described.model_copy(update={"name": self._named(base, number)})
+        return lambda number, purpose: described.model_copy(update={"name": self._name_job(base, number)})
 
     def _own_job(self, job: OwnJob, number: int, context: LoadContext, purpose: str) -> JobDescription:
         described = job.job(self._own.get(job.key), number, context.stream(self.name, f"job-{number}", purpose))
-        return described.model_copy(update={"name": self._named(described.name, number)})
+        return described.model_copy(update={"name": self._name_job(described.name, number)})
 
-    def _named(self, base: str, number: int) -> str:
+    def _name_job(self, base: str, number: int) -> str:
         return f"{self.name}.{base}-{number}"
 
     def _plan(self, job: JobDescription) -> JobPlan:
@@ -319,12 +319,12 @@ class FuxiTrace:
         )
         self._account = reading.account
         if not self._account.jobs:
-            raise ScenarioError(self._nothing_runs(reading, context.duration_ns))
+            raise ScenarioError(self._explain_empty_trace(reading, context.duration_ns))
         self._jobs = iter(reading.jobs)
         self._instants = groupby(self._jobs, planner.arrival_ns)
         self._driver = self._own_pace(context)
 
-    def _nothing_runs(self, reading: TraceReading, duration_ns: int | None) -> str:
+    def _explain_empty_trace(self, reading: TraceReading, duration_ns: int | None) -> str:
         files = ", ".join(self.config.file)
         if duration_ns is None or AFTER_THE_END not in self._account.dropped:
             what = "the cluster does not have" if TOO_WIDE in self._account.dropped else "no machine has"

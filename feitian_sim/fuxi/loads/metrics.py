@@ -11,7 +11,7 @@ _READ, _ACCOUNT = "fuxi.trace_read", "fuxi.load_account"
 _REQUEST, _REQUESTS = "fuxi.service_request", "fuxi.service_account"
 
 
-def _unaccounted(tables: Tables) -> Measured:
+def _count_unaccounted(tables: Tables) -> Measured:
     columns = tables.columns(_ACCOUNT)
     if not columns:
         return None
@@ -172,7 +172,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "",
         "Jobs submitted by loads less those unanswered, rejected, finished, failed and running (fuxi.load_account). 0 "
         "when every job is accounted for.",
-        _unaccounted,
+        _count_unaccounted,
         label="unaccounted jobs",
         category="balance",
     ),

@@ -69,9 +69,11 @@ class FuxiService:
             ServicePlaces, self.name, service.name, " ".join(integer_key(low).hex() for low in self._bounds[:-1])
         )
         number = self._sim.unfinished.start(self._sim.now, AppSubmitted.kind, service.name, self.name)
-        self._submitter.submit_service(service.name, service, partial(self._submitted, number), group=service.group)
+        self._submitter.submit_service(
+            service.name, service, partial(self._on_submission_answered, number), group=service.group
+        )
 
-    def _submitted(self, number: int, answer: object) -> None:
+    def _on_submission_answered(self, number: int, answer: object) -> None:
         self._sim.unfinished.end(number)
         if not isinstance(answer, Submitted):
             raise ScenarioError(f"load {self.name}: the service {self.config.service.name} is rejected: {answer}")
@@ -85,12 +87,12 @@ class FuxiService:
         now_ns = self._sim.now
         what = "write" if write else "read"
         number = self._sim.unfinished.start(now_ns, ServiceRequest.kind, what, self.name, str(place))
-        done = partial(self._ended, number, place, key, write, now_ns, ended)
+        done = partial(self._on_request_ended, number, place, key, write, now_ns, ended)
         client = self._clients[worker % len(self._clients)]
         until_ns = now_ns + config.deadline
         client.query(key, done, write=write, size_bytes=config.request_size, until_ns=until_ns)
 
-    def _ended(
+    def _on_request_ended(
         self,
         number: int,
         place: int,

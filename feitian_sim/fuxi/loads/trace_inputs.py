@@ -17,7 +17,7 @@ Inputs = Callable[[str, int], tuple[str, ...]]
 def inputs_of(count: int, path: Callable[[int], str], size_bytes: Callable[[int], int]) -> Inputs:
     """Return a function that maps an input's name and size to files from a dataset of ``count`` files."""
 
-    def chosen(name: str, wanted: int) -> tuple[str, ...]:
+    def choose_files(name: str, wanted: int) -> tuple[str, ...]:
         number = int.from_bytes(blake2b(name.encode(), digest_size=8).digest(), "big") % count
         found: list[str] = []
         while wanted > 0:
@@ -26,4 +26,4 @@ def inputs_of(count: int, path: Callable[[int], str], size_bytes: Callable[[int]
             number = (number + 1) % count
         return tuple(found)
 
-    return chosen
+    return choose_files

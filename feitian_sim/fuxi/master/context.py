@@ -1,7 +1,7 @@
 """The state shared by the FuxiMaster's components, and the conversion of scheduler moves to messages.
 
 A move is a grant or revocation decided by the scheduler. Each move goes into two outboxes. The machine's Tubo learns
-which processes it may run, and the application master learns which resources it holds. :meth:`MasterContext.messages`
+which processes it may run, and the application master learns which resources it holds. :meth:`MasterContext.take_messages`
 flushes the outboxes once per simulated timestamp.
 """
 
@@ -233,13 +233,13 @@ class MasterContext:
 
     # Holdings from the time of another FuxiMaster
 
-    def claimed(self, app: AppState, machine: MachineState, now_ns: int) -> None:
+    def verify_claim(self, app: AppState, machine: MachineState, now_ns: int) -> None:
         """Verify an application's claim to hold resources on a machine; if false, notify it that they are lost."""
         if machine.standing == "unknown":
             app.claims[machine.index] = None
             return
         app.claims.pop(machine.index, None)
-        there = self.scheduler.on_machine(machine.index)
+        there = self.scheduler.list_allocations(machine.index)
         if not any(name == app.name and unit for name, unit, _, _, _ in there):
             self.notify_lost(app, machine, now_ns)
 
@@ -259,19 +259,19 @@ class MasterContext:
         Grants on that machine that were not yet sent are dropped and requested again, since the application is still
         waiting for them.
         """
-        for number, count in app.grants.lost(machine.name).items():
+        for number, count in app.grants.queue_lost(machine.name).items():
             unit = app.units[number]
             before = max(0, unit.outstanding)
             unit.outstanding += count
             again = UnitDemand(number, max(0, unit.outstanding) - before, unit.vector, unit.priority)
-            self.apply(self.scheduler.wants(app.name, [again], now_ns), now_ns)
+            self.apply(self.scheduler.change_requests(app.name, [again], now_ns), now_ns)
         self.notify_app(app.name)
 
     def settle_claims(self, machine: MachineState, now_ns: int) -> None:
         """Verify the resources that applications claim on a machine, now that it has reported."""
         for app in self.apps.values():
             if machine.index in app.claims:
-                self.claimed(app, machine, now_ns)
+                self.verify_claim(app, machine, now_ns)
 
     # Messages
 
@@ -288,7 +288,7 @@ class MasterContext:
         """Whether any outbox may have something to send."""
         return bool(self._machines_to_notify or self._apps_to_notify)
 
-    def messages(self) -> list[Effect]:
+    def take_messages(self) -> list[Effect]:
         """All messages that can be sent now. Each receiver has at most one unanswered message."""
         found: list[Effect] = []
         machines, self._machines_to_notify = self._machines_to_notify, {}

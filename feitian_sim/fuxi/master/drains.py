@@ -54,7 +54,7 @@ class Drains:
         if machine.index not in self._open or not self._applications.settled:
             return
         context = self._context
-        for name, unit, _, held, _ in context.scheduler.on_machine(machine.index):
+        for name, unit, _, held, _ in context.scheduler.list_allocations(machine.index):
             app = context.apps.get(name)
             if app is None or not held:
                 continue
@@ -63,7 +63,7 @@ class Drains:
                     self._applications.move_master(app, now_ns)
             elif app.record.kind == "job" and now_ns >= self._over_ns(machine):
                 context.apply(context.scheduler.take_back(name, unit, machine.index), now_ns)
-        if not self._waits_for(machine):
+        if not self._describe_remaining_work(machine):
             self._answer(self._open.pop(machine.index), machine.index)
 
     def _over_ns(self, machine: MachineState) -> int:
@@ -90,16 +90,16 @@ class Drains:
     def _answer(self, tickets: list[int], index: int) -> None:
         machine = self._context.machines[index] if index >= 0 else None
         is_drained = machine is not None and machine.drained
-        waits_for = self._waits_for(machine) if machine is not None and is_drained else ""
+        waits_for = self._describe_remaining_work(machine) if machine is not None and is_drained else ""
         for ticket in tickets:
             self._context.do(Reply(ticket, DrainStatus(waits_for, is_drained)))
 
-    def _waits_for(self, machine: MachineState) -> str:
+    def _describe_remaining_work(self, machine: MachineState) -> str:
         """A description of the work that the machine still holds; empty when it holds none."""
         context = self._context
         if machine.standing == "unknown":
             return "its Tubo has not reported"
-        there = dict.fromkeys(name for name, *_ in context.scheduler.on_machine(machine.index))
+        there = dict.fromkeys(name for name, *_ in context.scheduler.list_allocations(machine.index))
         named = [f"{context.apps[name].record.kind if name in context.apps else 'ended'} {name}" for name in there]
         more = f" and {len(named) - _NAMED} more" if len(named) > _NAMED else ""
         return ", ".join(named[:_NAMED]) + more

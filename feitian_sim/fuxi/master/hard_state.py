@@ -69,29 +69,29 @@ class Writer:
     def write(self, record: HardRecord, done: Callable[[str], object]) -> None:
         """Write a record, then call ``done(error)``; ``error`` is empty if the record is durable."""
 
-        def ended(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             # A file that exists was written by an earlier attempt whose answer was lost.
             done("" if answer.ok or answer.error == "exists" else answer.error)
 
         match record:
             case AppRecord():
                 self._shelf.put(record.app, record.description)
-                self._client.create(APPS + record.app, _app_bytes(record), ended)
+                self._client.create(APPS + record.app, _app_bytes(record), on_answer)
             case EndRecord():
                 optional = [] if record.rollback is None else [record.rollback]
                 value = json.dumps([record.number, record.ok, record.reason, *optional]).encode()
                 changes = (Create(ENDED + record.app, value), Delete(APPS + record.app))
 
-                def gone(answer: Answer) -> None:
-                    ended(answer)
+                def on_deleted(answer: Answer) -> None:
+                    on_answer(answer)
                     if answer.ok:
                         self._shelf.drop(record.app)
                         # It is no longer needed. If this fails, the next FuxiMaster deletes it.
                         self._client.delete(SNAPSHOTS + record.app, noop)
 
-                self._client.multi(changes, gone)
+                self._client.multi(changes, on_deleted)
             case DisabledRecord():
-                self._client.put(DISABLED, json.dumps([record.machines, record.tokens]).encode(), ended)
+                self._client.put(DISABLED, json.dumps([record.machines, record.tokens]).encode(), on_answer)
 
 
 class StateRecovery:
@@ -128,19 +128,19 @@ class StateRecovery:
     def _then(self, step: Callable[[Any], object]) -> Callable[[Answer], None]:
         """A callback that passes a successful answer's value to ``step``, and otherwise fails the recovery."""
 
-        def answered(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             if answer.ok:
                 step(answer.value)
             else:
                 self._failed(self)
 
-        return answered
+        return on_answer
 
     def _raise_epoch(self, value: bytes) -> None:
         self.epoch = int(value) + 1
-        self._epoch_file.write(str(self.epoch).encode(), self._then(self._epoch_raised))
+        self._epoch_file.write(str(self.epoch).encode(), self._then(self._on_epoch_raised))
 
-    def _epoch_raised(self, _: int) -> None:
+    def _on_epoch_raised(self, _: int) -> None:
         self._client.read("get", DISABLED, self._then(self._read_disabled), fresh=True)
 
     def _read_disabled(self, value: bytes) -> None:

@@ -1,8 +1,12 @@
 """One leadership term of a FuxiMaster; drives its state machine (:mod:`.master`) until it dies or is deposed.
 
-A request waits for one of a few threads and takes CPU time, unless admission control drops it first. Outgoing messages
-with the same simulated timestamp are batched into one per machine or application. Durable state is written before a
-request is answered.
+1. A request arrives (:meth:`LeaderTerm.serve`). It waits for one of a few threads, unless admission control drops it.
+2. The request takes CPU time. Then the state machine decides it, and returns effects.
+3. :meth:`LeaderTerm.run` executes the effects: it answers calls, sends messages and writes records to Nuwa.
+4. Replies, completed writes and timers go back to the state machine, which returns further effects.
+
+Outgoing messages with the same simulated timestamp are batched into one per machine or application. Durable state is
+written before a request is answered.
 """
 
 from __future__ import annotations
@@ -94,7 +98,7 @@ class LeaderTerm:
         self._tickets = 0
         # It needs no log: a successor knows applications by name, and other requests by their persisted tokens.
         self._requests = RequestTable()
-        self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start, self._drop)
+        self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start_decision, self._drop)
         machine = process.machine
         self._threads = open_meter(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
         self._flushing = False
@@ -104,13 +108,205 @@ class LeaderTerm:
         self._waited_ns = 0
         self._forget_decisions()
 
-    def _forget_decisions(self) -> None:
-        self._decided = self._decided_ns = self._longest_ns = self._expired = self._expired_ns = 0
+    # Steps 1 and 2: a request is queued and decided
 
-    @property
-    def epoch(self) -> int:
-        """The term's epoch number, which is larger than that of any earlier term."""
-        return self.core.context.epoch
+    def serve(self, call: IncomingCall) -> None:
+        """Queue a request that has arrived."""
+        self._tickets += 1
+        self._calls[self._tickets] = (call, self._sim.now)
+        if self._count_report(call.message, 1):
+            self._on_change()
+        self._admission.submit(self._tickets, call.deadline_ns, type(call.message))
+
+    def _start_decision(self, ticket: int) -> None:
+        config, message = self._config, self._calls[ticket][0].message
+        self._threads.change(1)
+        cost_ns = config.message
+        if isinstance(message, _DECIDING):
+            cost_ns = config.decision
+        elif isinstance(message, MachineUpdates) and message.freed:
+            cost_ns = config.offer
+        self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
+
+    def _decide(self, ticket: int, started_ns: int) -> None:
+        self._threads.change(-1)
+        call, arrived_ns = self._calls[ticket]
+        message = call.message
+        self._count_report(message, -1)
+        self._record_decision(type(message).__name__, self._sim.now - arrived_ns)
+        if isinstance(message, GetAppStatus | AwaitDrain) and message.is_answered_later:
+            # Without an answer its caller would take the FuxiMaster to be dead.
+            left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
+            self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
+        if isinstance(message, Submit | Stop | ChangeMachines):
+            del self._calls[ticket]
+            self._requests.serve(call, partial(self._execute, ticket, arrived_ns))
+        else:
+            self._execute(ticket, arrived_ns, call)
+        self._admission.done(started_ns, type(message))
+
+    def _execute(self, ticket: int, arrived_ns: int, call: IncomingCall) -> None:
+        self._calls[ticket] = (call, arrived_ns)
+        self.run(self.core.handle(ticket, call.message, call.subject, self._sim.now))
+
+    def _answer_before_timeout(self, ticket: int, message: GetAppStatus | AwaitDrain) -> None:
+        if ticket in self._calls:
+            self.run(self.core.answer_now(ticket, message))
+
+    def _drop(self, ticket: int, reason: Reason) -> None:
+        call, arrived_ns = self._calls.pop(ticket)
+        if self._count_report(call.message, -1):
+            self._on_change()
+        if reason == "expired":
+            # The caller has sent it again. A master that works through expired requests never catches up.
+            waited_ns = self._sim.now - arrived_ns
+            self._expired += 1
+            self._expired_ns += waited_ns
+            self._longest_ns = max(self._longest_ns, waited_ns)
+            call.expire()
+        else:
+            call.shed()
+            call.fail(OVERLOADED)
+
+    def _count_report(self, message: object, count: int) -> bool:
+        """Add ``count`` to ``pending_updates`` if ``message`` reports freed resources; return whether it does."""
+        if not isinstance(message, MachineUpdates) or not message.freed:
+            return False
+        key, context = (message.machine, message.seq), self.core.context
+        self.pending_updates[key] += count
+        if not self.pending_updates[key]:
+            del self.pending_updates[key]
+        context.changed_machines[context.index[message.machine]] = None
+        return True
+
+    # Step 3: effects are executed
+
+    def run(self, effects: list[Effect]) -> None:
+        """Execute the effects returned by the state machine, in order."""
+        if self._wake is None or not self._wake.active:
+            # No machine could time out so far, but a lost one may just have registered again.
+            self._arm_wake()
+        for effect in effects:
+            match effect:
+                case Reply() | Reject():
+                    self._answer(effect)
+                case Send():
+                    self._send(effect)
+                case Emit():
+                    self._emit(effect.fact, self.epoch)
+                case Keep():
+                    self._writer.write(effect.record, partial(self._on_record_written, effect.record))
+                case WatchLock():
+                    self._watch_lock(effect)
+        if not self._flushing and self.core.context.has_messages:
+            self._flushing = True
+            self._owner.call_later(0, self._flush)
+        due_ns = self.core.next_wait_ns
+        if due_ns is not None and (self._waited is None or due_ns < self._waited_ns):
+            if self._waited is not None:
+                self._waited.cancel()
+            self._waited_ns = due_ns
+            self._waited = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wait_timer)
+        if self.core.settled and not self._reported_ready:
+            self._reported_ready = True
+            rebuild_ns = self._sim.now - self._elected_ns
+            self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.received_at_settling))
+        self._on_change()
+
+    def _answer(self, effect: Reply | Reject) -> None:
+        entry = self._calls.pop(effect.ticket, None)
+        if entry is None:
+            return
+        if isinstance(effect, Reply):
+            entry[0].reply(effect.message)
+        else:
+            if isinstance(entry[0], Execution):
+                entry[0].is_repeatable = effect.reason == NOT_SERVING
+            entry[0].fail(effect.reason)
+
+    def _flush(self) -> None:
+        self._flushing = False
+        self.run(self.core.take_messages())
+
+    def _send(self, effect: Send) -> None:
+        self._endpoint.call(
+            effect.address,
+            effect.message,
+            self._config.call,
+            partial(self._on_reply, effect),
+            partial(self._on_call_failed, effect),
+        )
+
+    def _watch_lock(self, order: WatchLock) -> None:
+        self._sim.trace(LockWatched, order.app, order.attempt, order.grace_ns)
+        LockWatcher(
+            self._owner,
+            self._nuwa,
+            order,
+            retry_ns=self._config.retry,
+            is_current=partial(self.core.applications.is_running, order.app, order.attempt),
+            on_missing=lambda: self.run(self.core.on_lock_lost(order.app, order.attempt, self._sim.now)),
+        ).start()
+
+    def clean_output(self, app: str, rollback: tuple[str, ...]) -> None:
+        """Delete what an ended job has not committed. See :meth:`.OutputCleaner.add`."""
+        if self._cleaner is not None:
+            self._cleaner.add(app, rollback)
+
+    # Step 4: replies, completed writes and timers
+
+    def _on_reply(self, effect: Send, reply: object) -> None:
+        if self._owner.alive:
+            self.run(self.core.on_reply(effect, reply, self._sim.now))  # type: ignore[arg-type]
+
+    def _on_call_failed(self, effect: Send, _: CallError) -> None:
+        self._owner.call_later(self._config.retry, self._on_reply, effect, None)
+
+    def _on_record_written(self, record: HardRecord, error: str) -> None:
+        if not self._owner.alive:
+            return
+        if not error:
+            self.run(self.core.on_record_saved(record, self._sim.now))
+            if isinstance(record, EndRecord) and record.rollback is not None:
+                self.clean_output(record.app, record.rollback)
+        elif error == "too-large":
+            self.run(self.core.on_record_rejected(record, "its description is too large"))
+        else:
+            # Its session is over, or nearly: another FuxiMaster may have been elected.
+            self._step_down()
+
+    def _arm_wake(self) -> None:
+        if self._wake is not None:
+            self._wake.cancel()
+        due_ns = self.core.next_wake_ns(self._sim.now)
+        if due_ns is not None:
+            self._wake = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wake_timer)
+
+    def _on_wake_timer(self) -> None:
+        self.run(self.core.wake(self._sim.now))
+        self._arm_wake()
+
+    def _on_wait_timer(self) -> None:
+        self._waited = None
+        self.run(self.core.on_wait_expired(self._sim.now))
+
+    def _adjust(self) -> None:
+        self._owner.call_later(self._config.schedule.adjust_every, self._adjust)
+        self.run(self.core.adjust(self._sim.now))
+        if self.core.context.is_checked and self.core.settled:
+            emit_waiting(self._sim, self.core.context)
+
+    def _reclaim(self) -> None:
+        self._owner.call_later(self._config.schedule.reclaim_every, self._reclaim)
+        self.run(self.core.reclaim(self._sim.now))
+
+    def elide(self, index: int, elided: bool) -> None:
+        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
+        self.core.machines.elide(index, elided)
+        if not elided:
+            self._arm_wake()
+
+    # The start and the end of the term
 
     def start(self) -> None:
         """Start serving, and schedule the periodic timers."""
@@ -135,83 +331,14 @@ class LeaderTerm:
         for call, _ in calls.values():
             call.fail(NOT_SERVING)
 
-    def clean_output(self, app: str, rollback: tuple[str, ...]) -> None:
-        """Delete what an ended job has not committed. See :meth:`.OutputCleaner.add`."""
-        if self._cleaner is not None:
-            self._cleaner.add(app, rollback)
+    @property
+    def epoch(self) -> int:
+        """The term's epoch number, which is larger than that of any earlier term."""
+        return self.core.context.epoch
 
-    # Requests
+    # Statistics of decisions
 
-    def serve(self, call: IncomingCall) -> None:
-        """Queue a request that has arrived."""
-        self._tickets += 1
-        self._calls[self._tickets] = (call, self._sim.now)
-        if self._count_report(call.message, 1):
-            self._on_change()
-        self._admission.submit(self._tickets, call.deadline_ns, type(call.message))
-
-    def _count_report(self, message: object, count: int) -> bool:
-        """Add ``count`` to ``pending_updates`` if ``message`` reports freed resources; return whether it does."""
-        if not isinstance(message, MachineUpdates) or not message.freed:
-            return False
-        key, context = (message.machine, message.seq), self.core.context
-        self.pending_updates[key] += count
-        if not self.pending_updates[key]:
-            del self.pending_updates[key]
-        context.changed_machines[context.index[message.machine]] = None
-        return True
-
-    def _drop(self, ticket: int, reason: Reason) -> None:
-        call, arrived_ns = self._calls.pop(ticket)
-        if self._count_report(call.message, -1):
-            self._on_change()
-        if reason == "expired":
-            # The caller has sent it again. A master that works through expired requests never catches up.
-            waited_ns = self._sim.now - arrived_ns
-            self._expired += 1
-            self._expired_ns += waited_ns
-            self._longest_ns = max(self._longest_ns, waited_ns)
-            call.expire()
-        else:
-            call.shed()
-            call.fail(OVERLOADED)
-
-    def _start(self, ticket: int) -> None:
-        config, message = self._config, self._calls[ticket][0].message
-        self._threads.change(1)
-        cost_ns = config.message
-        if isinstance(message, _DECIDING):
-            cost_ns = config.decision
-        elif isinstance(message, MachineUpdates) and message.freed:
-            cost_ns = config.offer
-        self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
-
-    def _decide(self, ticket: int, started_ns: int) -> None:
-        self._threads.change(-1)
-        call, arrived_ns = self._calls[ticket]
-        message = call.message
-        self._count_report(message, -1)
-        self._note(type(message).__name__, self._sim.now - arrived_ns)
-        if isinstance(message, GetAppStatus | AwaitDrain) and message.is_answered_later:
-            # Without an answer its caller would take the FuxiMaster to be dead.
-            left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
-            self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
-        if isinstance(message, Submit | Stop | ChangeMachines):
-            del self._calls[ticket]
-            self._requests.serve(call, partial(self._execute, ticket, arrived_ns))
-        else:
-            self._execute(ticket, arrived_ns, call)
-        self._admission.done(started_ns, type(message))
-
-    def _execute(self, ticket: int, arrived_ns: int, call: IncomingCall) -> None:
-        self._calls[ticket] = (call, arrived_ns)
-        self.run(self.core.handle(ticket, call.message, call.subject, self._sim.now))
-
-    def _answer_before_timeout(self, ticket: int, message: GetAppStatus | AwaitDrain) -> None:
-        if ticket in self._calls:
-            self.run(self.core.answer_now(ticket, message))
-
-    def _note(self, request: str, latency_ns: int) -> None:
+    def _record_decision(self, request: str, latency_ns: int) -> None:
         self._decided += 1
         self._decided_ns += latency_ns
         self._longest_ns = max(self._longest_ns, latency_ns)
@@ -224,130 +351,11 @@ class LeaderTerm:
         self._sim.emit(Decisions(*sums))
         self._forget_decisions()
 
+    def _forget_decisions(self) -> None:
+        self._decided = self._decided_ns = self._longest_ns = self._expired = self._expired_ns = 0
+
     def report_waiting(self) -> None:
         """Emit an ``Unfinished`` fact for each request that is still queued at the end of the run."""
         for ticket in self._admission.queue:
             call, arrived_ns = self._calls[ticket]
             self._sim.emit(Unfinished(Decided.kind, type(call.message).__name__, "", arrived_ns, 1))
-
-    # Effects
-
-    def run(self, effects: list[Effect]) -> None:
-        """Execute the effects returned by the state machine, in order."""
-        if self._wake is None or not self._wake.active:
-            # No machine could time out so far, but a lost one may just have registered again.
-            self._arm_wake()
-        for effect in effects:
-            match effect:
-                case Reply() | Reject():
-                    self._answer(effect)
-                case Send():
-                    self._send(effect)
-                case Emit():
-                    self._emit(effect.fact, self.epoch)
-                case Keep():
-                    self._writer.write(effect.record, partial(self._written, effect.record))
-                case WatchLock():
-                    self._watch_lock(effect)
-        if not self._flushing and self.core.context.has_messages:
-            self._flushing = True
-            self._owner.call_later(0, self._flush)
-        due_ns = self.core.next_wait_ns
-        if due_ns is not None and (self._waited is None or due_ns < self._waited_ns):
-            if self._waited is not None:
-                self._waited.cancel()
-            self._waited_ns = due_ns
-            self._waited = self._owner.timer(max(0, due_ns - self._sim.now), self._have_waited)
-        if self.core.settled and not self._reported_ready:
-            self._reported_ready = True
-            rebuild_ns = self._sim.now - self._elected_ns
-            self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.received_at_settling))
-        self._on_change()
-
-    def _answer(self, effect: Reply | Reject) -> None:
-        entry = self._calls.pop(effect.ticket, None)
-        if entry is None:
-            return
-        if isinstance(effect, Reply):
-            entry[0].reply(effect.message)
-        else:
-            if isinstance(entry[0], Execution):
-                entry[0].is_repeatable = effect.reason == NOT_SERVING
-            entry[0].fail(effect.reason)
-
-    def _flush(self) -> None:
-        self._flushing = False
-        self.run(self.core.messages())
-
-    def _send(self, effect: Send) -> None:
-        self._endpoint.call(
-            effect.address,
-            effect.message,
-            self._config.call,
-            partial(self._ended, effect),
-            partial(self._not_answered, effect),
-        )
-
-    def _ended(self, effect: Send, reply: object) -> None:
-        if self._owner.alive:
-            self.run(self.core.answered(effect, reply, self._sim.now))  # type: ignore[arg-type]
-
-    def _not_answered(self, effect: Send, _: CallError) -> None:
-        self._owner.call_later(self._config.retry, self._ended, effect, None)
-
-    def _written(self, record: HardRecord, error: str) -> None:
-        if not self._owner.alive:
-            return
-        if not error:
-            self.run(self.core.kept(record, self._sim.now))
-            if isinstance(record, EndRecord) and record.rollback is not None:
-                self.clean_output(record.app, record.rollback)
-        elif error == "too-large":
-            self.run(self.core.not_kept(record, "its description is too large"))
-        else:
-            # Its session is over, or nearly: another FuxiMaster may have been elected.
-            self._step_down()
-
-    def _watch_lock(self, order: WatchLock) -> None:
-        self._sim.trace(LockWatched, order.app, order.attempt, order.grace_ns)
-        LockWatcher(
-            self._owner,
-            self._nuwa,
-            order,
-            retry_ns=self._config.retry,
-            is_current=partial(self.core.applications.is_running, order.app, order.attempt),
-            on_missing=lambda: self.run(self.core.lock_lost(order.app, order.attempt, self._sim.now)),
-        ).start()
-
-    # Time
-
-    def _arm_wake(self) -> None:
-        if self._wake is not None:
-            self._wake.cancel()
-        due_ns = self.core.next_wake_ns(self._sim.now)
-        if due_ns is not None:
-            self._wake = self._owner.timer(max(0, due_ns - self._sim.now), self._woken)
-
-    def _woken(self) -> None:
-        self.run(self.core.wake(self._sim.now))
-        self._arm_wake()
-
-    def _have_waited(self) -> None:
-        self._waited = None
-        self.run(self.core.waited(self._sim.now))
-
-    def _adjust(self) -> None:
-        self._owner.call_later(self._config.schedule.adjust_every, self._adjust)
-        self.run(self.core.adjust(self._sim.now))
-        if self.core.context.is_checked and self.core.settled:
-            emit_waiting(self._sim, self.core.context)
-
-    def _reclaim(self) -> None:
-        self._owner.call_later(self._config.schedule.reclaim_every, self._reclaim)
-        self.run(self.core.reclaim(self._sim.now))
-
-    def elide(self, index: int, elided: bool) -> None:
-        """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
-        self.core.machines.elide(index, elided)
-        if not elided:
-            self._arm_wake()

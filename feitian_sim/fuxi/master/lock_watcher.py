@@ -64,9 +64,9 @@ class LockWatcher:
 
     def _watch(self, _: Fired | None = None) -> None:
         if self._is_active:
-            self._client.read("values", lock_folder(self._order.app), self._watched, watch=self._watch)
+            self._client.read("values", lock_folder(self._order.app), self._on_watched_read, watch=self._watch)
 
-    def _watched(self, answer: Answer) -> None:
+    def _on_watched_read(self, answer: Answer) -> None:
         if _has_failed(answer):
             self._owner.call_later(self._retry_ns, self._watch)
         elif self._has_file(answer):
@@ -77,9 +77,9 @@ class LockWatcher:
     def _confirm(self) -> None:
         """Check the file's absence with a linearizable read, since a watched read may show an earlier state."""
         if self._is_active:
-            self._client.read("values", lock_folder(self._order.app), self._confirmed, fresh=True)
+            self._client.read("values", lock_folder(self._order.app), self._on_confirming_read, fresh=True)
 
-    def _confirmed(self, answer: Answer) -> None:
+    def _on_confirming_read(self, answer: Answer) -> None:
         if _has_failed(answer):
             self._owner.call_later(self._retry_ns, self._confirm)
         elif self._is_active and not self._has_file(answer):

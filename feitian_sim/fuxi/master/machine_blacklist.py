@@ -66,7 +66,7 @@ class MachineBlacklist:
         self._ordered[ticket] = answer
         self.check(now_ns)
 
-    def marked(self, ticket: int, message: BadMachine, now_ns: int) -> None:
+    def on_bad_machine(self, ticket: int, message: BadMachine, now_ns: int) -> None:
         """Record an application's report that it has blacklisted a machine."""
         context = self._context
         index = context.index.get(message.machine)
@@ -95,7 +95,7 @@ class MachineBlacklist:
         """Review the blacklist; a change takes effect once it is durable."""
         if self._writing:
             return
-        wanted = self._wanted(now_ns)
+        wanted = self._choose_disabled(now_ns)
         now = {
             machine.index: (machine.disabled_ns, machine.reason) for machine in self._context.machines if machine.disabled
         }
@@ -109,7 +109,7 @@ class MachineBlacklist:
         for ticket, answer in ordered.items():
             self._context.do(Reply(ticket, answer))
 
-    def _wanted(self, now_ns: int) -> dict[int, tuple[int, str]]:
+    def _choose_disabled(self, now_ns: int) -> dict[int, tuple[int, str]]:
         """Return the machines that should be disabled, as index -> (time disabled, reason), sorted by index."""
         machines = [machine for machine in self._context.machines if machine.index not in self._drained]
         stay = {
@@ -120,7 +120,7 @@ class MachineBlacklist:
         room = int(self._config.share * len(self._context.machines)) - len(stay)
         bad = []
         for machine in machines:
-            reason = "" if machine.disabled else self._badness(machine, now_ns)
+            reason = "" if machine.disabled else self._find_disable_reason(machine, now_ns)
             if reason:
                 bad.append((machine.health, -len(machine.marks), machine.index, reason))
         for _, _, index, reason in sorted(bad)[: max(0, room)]:
@@ -128,7 +128,7 @@ class MachineBlacklist:
         drained = {index: (since_ns, DRAINED) for index, since_ns in self._drained.items()}
         return dict(sorted({**stay, **drained}.items()))
 
-    def _badness(self, machine: MachineState, now_ns: int) -> str:
+    def _find_disable_reason(self, machine: MachineState, now_ns: int) -> str:
         config = self._config
         machine.marks = {app: at_ns for app, at_ns in machine.marks.items() if now_ns - at_ns < config.window}
         if machine.health < config.health:
@@ -142,7 +142,7 @@ class MachineBlacklist:
             return machine.health < self._config.health
         return now_ns - machine.disabled_ns < self._config.reenable_after
 
-    def kept(self, record: DisabledRecord, now_ns: int) -> None:
+    def on_saved(self, record: DisabledRecord, now_ns: int) -> None:
         """Apply a new blacklist once it is durable."""
         self._writing = False
         self._kept_tokens = record.tokens
@@ -155,7 +155,7 @@ class MachineBlacklist:
                 machine.marks.clear()
                 for app in context.apps.values():
                     if app.registered:
-                        app.grants.enabled(machine.name)
+                        app.grants.queue_enabled(machine.name)
                         context.notify_app(app.name)
                 context.apply(context.scheduler.open(machine.index), now_ns)
         for index, (since_ns, cause) in wanted.items():
@@ -165,7 +165,7 @@ class MachineBlacklist:
                 self._set(machine, since_ns, cause, now_ns)
                 for app in context.apps.values():
                     if app.registered:
-                        app.grants.disabled(machine.name)
+                        app.grants.queue_disabled(machine.name)
                         context.notify_app(app.name)
         self._emit()
         if self._ordered:

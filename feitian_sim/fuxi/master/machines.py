@@ -39,7 +39,7 @@ class Machines:
             machine.incarnation, machine.boot = incarnation, boot
             machine.standing = "up"
             context.emit(TuboRegistered(machine.name, context.epoch))
-            context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
+            context.apply(context.scheduler.add_machine(index, machine.capacity), now_ns)
         self.unregistered.clear()
 
     def record_contact(self, index: int, at_ns: int) -> None:
@@ -49,12 +49,12 @@ class Machines:
 
     # Hello
 
-    def hello(self, ticket: int, message: Hello, now_ns: int) -> None:
+    def on_hello(self, ticket: int, message: Hello, now_ns: int) -> None:
         """Handle a Tubo's registration, which carries the full state of its machine."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
-            context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
+            context.do(Reply(ticket, Welcome(context.epoch, self._list_known_apps(message), machine.allow.settled)))
             return
         self.record_contact(machine.index, now_ns)
         self.unregistered.pop(machine.index, None)
@@ -69,13 +69,13 @@ class Machines:
             # Its processes were declared lost and are not counted: they must end first.
             context.do(Reply(ticket, Welcome(context.epoch, (), machine.allow.settled)))
             return
-        context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
+        context.do(Reply(ticket, Welcome(context.epoch, self._list_known_apps(message), machine.allow.settled)))
         if machine.standing == "up":
-            self._agree(machine, message, now_ns)
+            self._reconcile_processes(machine, message, now_ns)
         else:
             self._take_in(machine, message, now_ns)
         context.emit(TuboRegistered(machine.name, context.epoch))
-        self._masters_of(machine, message, now_ns)
+        self._reconcile_masters(machine, message, now_ns)
         if machine.allow.in_flight is not None:
             # The Tubo rejected it before this Hello, or it is still in flight. Applying it is idempotent.
             context.do(Send("allow", tubo_at(machine.name), machine.allow.in_flight, machine.index))
@@ -90,7 +90,7 @@ class Machines:
             and message.seq < machine.received
         )
 
-    def _known(self, message: Hello) -> tuple[str, ...]:
+    def _list_known_apps(self, message: Hello) -> tuple[str, ...]:
         apps = self._context.apps
         there = [running.app for running in message.running] + [master.app for master in message.masters]
         return tuple(name for name in dict.fromkeys([*there, *message.others]) if name in apps)
@@ -105,7 +105,7 @@ class Machines:
             if running.unit and running.held and (app := context.apps.get(running.app)) is not None:
                 context.check_unclaimed(app, machine)
         context.settle_claims(machine, now_ns)
-        moves = context.scheduler.machine_up(machine.index, machine.capacity)
+        moves = context.scheduler.add_machine(machine.index, machine.capacity)
         # An earlier master may have declared it lost. LossFilter drops the fact if none has.
         context.emit(MachineBack(machine.name))
         context.apply(moves, now_ns)
@@ -119,15 +119,16 @@ class Machines:
         if app is not None and running.unit and running.unit not in app.units:
             app.units[running.unit] = UnitState(running.vector, 0)
 
-    def _agree(self, machine: MachineState, message: Hello, now_ns: int) -> None:
+    def _reconcile_processes(self, machine: MachineState, message: Hello, now_ns: int) -> None:
         """Reconcile the scheduler's process counts with a Tubo's report, allowing for grants still in flight."""
         context = self._context
         if message.epoch == context.epoch:
             machine.allow.acknowledge_up_to(message.received)
-        coming = machine.allow.coming()
+        coming = machine.allow.count_pending()
         reported = {(running.app, running.unit): running for running in message.running}
         counted = {
-            (app, unit): held + returning for app, unit, _, held, returning in context.scheduler.on_machine(machine.index)
+            (app, unit): held + returning
+            for app, unit, _, held, returning in context.scheduler.list_allocations(machine.index)
         }
         for key in dict.fromkeys([*reported, *counted]):
             running = reported.get(key)
@@ -136,18 +137,18 @@ class Machines:
             if more > 0 and running is not None:
                 self._adopt(machine, running, more)
             elif more < 0:
-                context.apply(context.scheduler.freed(*key, machine.index, -more, now_ns), now_ns)
+                context.apply(context.scheduler.release(*key, machine.index, -more, now_ns), now_ns)
 
-    def _masters_of(self, machine: MachineState, message: Hello, now_ns: int) -> None:
+    def _reconcile_masters(self, machine: MachineState, message: Hello, now_ns: int) -> None:
         """Reconcile the application masters that a machine reports with those expected to run there."""
         there = {master.app: master.attempt for master in message.masters}
         for master in message.masters:
-            self._applications.master_runs(master, machine, now_ns)
-        for app in self._mastered(machine):
+            self._applications.on_master_reported(master, machine, now_ns)
+        for app in self._list_apps_with_master_on(machine):
             if app.ordered and there.get(app.name, -1) < app.attempt:
-                self._applications.master_ended(app.name, app.attempt, "gone", now_ns)
+                self._applications.on_master_ended(app.name, app.attempt, "gone", now_ns)
 
-    def _mastered(self, machine: MachineState) -> list[AppState]:
+    def _list_apps_with_master_on(self, machine: MachineState) -> list[AppState]:
         return [app for app in self._context.apps.values() if app.machine == machine.index]
 
     # Heartbeats and reports
@@ -155,7 +156,7 @@ class Machines:
     def _is_known(self, machine: MachineState, incarnation: int) -> bool:
         return machine.standing == "up" and machine.incarnation == incarnation
 
-    def beat(self, ticket: int, message: Beat, now_ns: int) -> None:
+    def on_heartbeat(self, ticket: int, message: Beat, now_ns: int) -> None:
         """Handle a Tubo's heartbeat."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
@@ -165,7 +166,7 @@ class Machines:
             machine.health = message.health
         context.do(Reply(ticket, Ack(context.epoch, resync=not known)))
 
-    def updates(self, ticket: int, message: MachineUpdates, now_ns: int) -> None:
+    def on_updates(self, ticket: int, message: MachineUpdates, now_ns: int) -> None:
         """Handle a Tubo's report of freed resources and of application masters that started or ended."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
@@ -179,12 +180,12 @@ class Machines:
             return
         machine.received = message.seq
         for freed in message.freed:
-            context.apply(context.scheduler.freed(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
+            context.apply(context.scheduler.release(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
         for master in message.masters:
             if isinstance(master, MasterExit):
-                self._applications.master_ended(master.app, master.attempt, master.reason, now_ns)
+                self._applications.on_master_ended(master.app, master.attempt, master.reason, now_ns)
             else:
-                self._applications.master_runs(master, machine, now_ns)
+                self._applications.on_master_reported(master, machine, now_ns)
 
     # Losing machines
 
@@ -209,17 +210,17 @@ class Machines:
         context.emit(MachineEvicted(machine.name, context.epoch))
         machine.allow.reset()
         machine.ends.clear()
-        has_work = bool(context.scheduler.on_machine(machine.index))
+        has_work = bool(context.scheduler.list_allocations(machine.index))
         # A drained machine without work may be switched off: that is no loss.
         if not was_lost and (has_work or not machine.drained):
             context.emit(MachineLost(machine.name, now_ns - self._last_seen_ns.get(machine.index, self._started_ns)))
-        moves = context.scheduler.machine_gone(machine.index)
+        moves = context.scheduler.remove_machine(machine.index)
         for app in context.apps.values():
             app.claims.pop(machine.index, None)
             context.notify_lost(app, machine, now_ns)
         context.apply(moves, now_ns)
-        for mastered_app in self._mastered(machine):
-            self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
+        for mastered_app in self._list_apps_with_master_on(machine):
+            self._applications.on_master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
 
     def discount_pause(self, start_ns: int, end_ns: int) -> None:
         """Do not count the master's own pause as silence of the machines."""

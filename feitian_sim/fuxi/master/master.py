@@ -1,8 +1,17 @@
 """The FuxiMaster's pure state machine: all decisions about applications, machines and resources, with no IO.
 
-Its inputs are requests, replies to its own messages, and the current time; its outputs are effects
-(:mod:`feitian_sim.fuxi.master.effects`). The scheduler decides which application gets what. Other components track
-applications, their resource requests, machines and the blacklist.
+:meth:`Master.handle` passes each request to the component that decides it. One job causes these requests (Fuxi, VLDB 2014,
+sec. 2 and 3):
+
+1. ``Submit``: the job is saved in Nuwa, and a Tubo is commanded to start its application master (:mod:`.applications`).
+2. ``Register`` and ``Demand``: the application master requests resources for its workers (:mod:`.resource_requests`).
+   The scheduler grants what is free. Each grant is sent to the machine's Tubo and to the application master.
+3. ``MachineUpdates``: a Tubo reports that workers have exited, and the scheduler grants their resources to waiting
+   requests (:mod:`.machines`).
+4. ``Ended``: the outcome is saved in Nuwa, and the Tubos stop the job's remaining processes.
+
+The inputs are requests, replies to the FuxiMaster's own messages, completed writes and the current time. The outputs are
+effects (:mod:`.effects`), which :mod:`.leader_term` executes.
 
 After a failover, the new FuxiMaster starts with the hard (durable) state and grants nothing. It rebuilds its state from
 the Tubos that send Hello and the application masters that register, while workers keep running. When all have reported,
@@ -81,44 +90,38 @@ class Master:
             self.applications.recover(record, now_ns)
         self.blacklist.recover(recovered.disabled, recovered.tokens, now_ns)
 
-    # Inputs
-
-    def adopt(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> list[Effect]:
-        """Count all machines as registered, as at the start of a simulation."""
-        self.machines.adopt_all(incarnations, now_ns)
-        self._settle(now_ns)
-        return self.context.take()
+    # Requests
 
     def handle(self, ticket: int, message: Any, subject: str, now_ns: int) -> list[Effect]:
         """Handle a request and return the effects. The reply is among them, or is returned by a later call."""
         match message:
             case MachineUpdates():
-                self.machines.updates(ticket, message, now_ns)
+                self.machines.on_updates(ticket, message, now_ns)
                 self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Demand():
-                self.requests.demand(ticket, message, now_ns)
+                self.requests.on_demand(ticket, message, now_ns)
             case Beat():
-                self.machines.beat(ticket, message, now_ns)
+                self.machines.on_heartbeat(ticket, message, now_ns)
             case Register() if (
                 not message.epoch and message.attempt > 1 and not self.settled and self.machines.unregistered
             ):
                 # Only this answer lists the workers of earlier attempts, so it must be complete. The caller retries.
                 self.context.do(Reject(ticket, "not all machines have reported yet"))
             case Register():
-                self.requests.register(ticket, message, now_ns)
+                self.requests.on_register(ticket, message, now_ns)
             case Hello():
-                self.machines.hello(ticket, message, now_ns)
+                self.machines.on_hello(ticket, message, now_ns)
                 self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Submit():
                 self.applications.submit(ticket, message, subject, now_ns)
             case GetAppStatus():
-                self.applications.status(ticket, message)
+                self.applications.reply_status(ticket, message)
             case Ended():
-                self.applications.ended(ticket, message)
+                self.applications.on_app_ended(ticket, message)
             case Stop():
                 self._stop(ticket, message, now_ns)
             case BadMachine():
-                self.blacklist.marked(ticket, message, now_ns)
+                self.blacklist.on_bad_machine(ticket, message, now_ns)
             case AwaitDrain() if self.settled:
                 self.drains.wait(ticket, message)
             case ChangeMachines() if self.settled:
@@ -133,26 +136,6 @@ class Master:
             self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
-    def answer_now(self, ticket: int, message: GetAppStatus | AwaitDrain) -> list[Effect]:
-        """Reply now to a request that waits for an application or drain to end, before its call times out."""
-        if isinstance(message, AwaitDrain):
-            self.drains.answer_now(ticket, message)
-        else:
-            self.applications.answer_now(ticket, message)
-        return self.context.take()
-
-    def kept(self, record: HardRecord, now_ns: int) -> list[Effect]:
-        """Handle a record that has become durable in Nuwa, and return the resulting effects."""
-        match record:
-            case AppRecord():
-                self.applications.submitted(record, now_ns)
-            case EndRecord():
-                self.applications.end_kept(record, now_ns)
-            case DisabledRecord():
-                self.blacklist.kept(record, now_ns)
-                self.drains.sync(now_ns)
-        return self.context.take()
-
     def _stop(self, ticket: int, message: Stop, now_ns: int) -> None:
         """Stop an application. If there is none, no later attempt may stop one that has been submitted since."""
         context = self.context
@@ -164,24 +147,52 @@ class Master:
         else:
             context.do(Reject(ticket, NOT_SERVING))
 
-    def not_kept(self, record: HardRecord, reason: str) -> list[Effect]:
-        """Reject a submission whose record can never be written to Nuwa."""
-        assert isinstance(record, AppRecord), f"{record} was rejected: {reason}"
-        self.applications.not_submitted(record, reason)
+    def answer_now(self, ticket: int, message: GetAppStatus | AwaitDrain) -> list[Effect]:
+        """Reply now to a request that waits for an application or drain to end, before its call times out."""
+        if isinstance(message, AwaitDrain):
+            self.drains.answer_now(ticket, message)
+        else:
+            self.applications.answer_now(ticket, message)
         return self.context.take()
 
-    def lock_lost(self, app: str, attempt: int, now_ns: int) -> list[Effect]:
+    # Results of writes and watches in Nuwa
+
+    def on_record_saved(self, record: HardRecord, now_ns: int) -> list[Effect]:
+        """Handle a record that has become durable in Nuwa, and return the resulting effects."""
+        match record:
+            case AppRecord():
+                self.applications.on_submission_saved(record, now_ns)
+            case EndRecord():
+                self.applications.on_end_saved(record, now_ns)
+            case DisabledRecord():
+                self.blacklist.on_saved(record, now_ns)
+                self.drains.sync(now_ns)
+        return self.context.take()
+
+    def on_record_rejected(self, record: HardRecord, reason: str) -> list[Effect]:
+        """Reject a submission whose record can never be written to Nuwa."""
+        assert isinstance(record, AppRecord), f"{record} was rejected: {reason}"
+        self.applications.on_submission_not_saved(record, reason)
+        return self.context.take()
+
+    def on_lock_lost(self, app: str, attempt: int, now_ns: int) -> list[Effect]:
         """Replace a ServiceMaster that neither holds its service's lock nor waits for it."""
-        self.applications.lock_lost(app, attempt, now_ns)
+        self.applications.on_lock_lost(app, attempt, now_ns)
         if not self.settled:
             self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
-    def answered(self, sent: Send, reply: Ack | None, now_ns: int) -> list[Effect]:
+    # Outgoing messages and their replies
+
+    def take_messages(self) -> list[Effect]:
+        """Return the messages that can be sent now; call once, after all events with the current timestamp."""
+        return self.context.take_messages()
+
+    def on_reply(self, sent: Send, reply: Ack | None, now_ns: int) -> list[Effect]:
         """Handle the reply to a message that the FuxiMaster sent; ``reply`` is None if none arrived."""
         received = reply is not None
         if sent.stream == "grant":
-            self._grant_answered(sent, reply)
+            self._on_grant_answered(sent, reply)
             return self.context.take()
         machine = self.context.machines[sent.machine]
         match sent.stream:
@@ -194,15 +205,15 @@ class Master:
                 elif machine.allow.in_flight is sent.message and machine.standing == "up":
                     self.context.do(sent)
             case "start":
-                self.applications.order_answered(sent.message, sent.machine, received)
+                self.applications.on_start_answered(sent.message, sent.machine, received)
             case "end-master":
                 if not received:
                     self.applications.order_master_end(machine, sent.message)
             case "end-app":
-                self.applications.end_answered(machine, sent.message, received)
+                self.applications.on_end_answered(machine, sent.message, received)
         return self.context.take()
 
-    def _grant_answered(self, sent: Send, reply: Ack | None) -> None:
+    def _on_grant_answered(self, sent: Send, reply: Ack | None) -> None:
         app = self.context.apps.get(sent.app)
         granted: Any = sent.message
         if app is None or app.grants.in_flight is not granted:
@@ -213,7 +224,6 @@ class Master:
                 self.context.do(Send("grant", app.address, sent.message, app=sent.app))
         elif not reply.resync and app.grants.acknowledge(granted):
             self.context.notify_app(sent.app)
-        # Otherwise the application master re-registers, and reports which grants it has received.
 
     # Timers
 
@@ -225,6 +235,13 @@ class Master:
             self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
+    def next_wake_ns(self, now_ns: int) -> int | None:
+        """The time of the next periodic work; None: not known yet."""
+        check_ns = self.machines.next_check_ns(now_ns)
+        if self.settled:
+            return check_ns
+        return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)
+
     def adjust(self, now_ns: int) -> list[Effect]:
         """Run the periodic adjustment: reclaim borrowed quota, enforce priorities, and disable bad machines."""
         if self.settled:
@@ -233,22 +250,17 @@ class Master:
             self.blacklist.check(now_ns)
         return self.context.take()
 
-    @property
-    def next_wait_ns(self) -> int | None:
-        """The next locality-delay or drain timeout, when :meth:`waited` must be called; None if there is none."""
-        wait_ns, over_ns = self.context.scheduler.next_wait_ns, self.drains.next_over_ns
-        return over_ns if wait_ns is None else wait_ns if over_ns is None else min(wait_ns, over_ns)
-
-    def waited(self, now_ns: int) -> list[Effect]:
+    def on_wait_expired(self, now_ns: int) -> list[Effect]:
         """Handle timeouts: relax the locality of waiting requests, and evict jobs from draining machines."""
-        self.context.apply(self.context.scheduler.waited(now_ns), now_ns)
+        self.context.apply(self.context.scheduler.on_wait_expired(now_ns), now_ns)
         self.drains.check(now_ns)
         return self.context.take()
 
     @property
-    def reclaims(self) -> bool:
-        """Whether the driver should call :meth:`reclaim` periodically."""
-        return self.context.scheduler.reclaims
+    def next_wait_ns(self) -> int | None:
+        """The next locality-delay or drain timeout, when :meth:`on_wait_expired` must be called; None if there is none."""
+        wait_ns, over_ns = self.context.scheduler.next_wait_ns, self.drains.next_over_ns
+        return over_ns if wait_ns is None else wait_ns if over_ns is None else min(wait_ns, over_ns)
 
     def reclaim(self, now_ns: int) -> list[Effect]:
         """Run the periodic fairness check: request resources back from applications above their fair share."""
@@ -256,18 +268,18 @@ class Master:
             self.context.apply(self.context.scheduler.reclaim(now_ns), now_ns)
         return self.context.take()
 
-    def next_wake_ns(self, now_ns: int) -> int | None:
-        """The time of the next periodic work; None: not known yet."""
-        check_ns = self.machines.next_check_ns(now_ns)
-        if self.settled:
-            return check_ns
-        return self._rebuilt_by_ns if check_ns is None else min(check_ns, self._rebuilt_by_ns)
+    @property
+    def reclaims(self) -> bool:
+        """Whether the driver should call :meth:`reclaim` periodically."""
+        return self.context.scheduler.reclaims
 
-    def messages(self) -> list[Effect]:
-        """Return the messages that can be sent now; call once, after all events with the current timestamp."""
-        return self.context.messages()
+    # Rebuilding the state at the start of a term
 
-    # Rebuilding
+    def adopt(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> list[Effect]:
+        """Count all machines as registered, as at the start of a simulation."""
+        self.machines.adopt_all(incarnations, now_ns)
+        self._settle(now_ns)
+        return self.context.take()
 
     def _check_whether_rebuilt(self, now_ns: int) -> None:
         waiting = self.machines.unregistered or any(
@@ -283,7 +295,7 @@ class Master:
         self.received_at_settling = len(context.machines) - len(self.machines.unregistered)
         for app in list(context.apps.values()):
             if app.state == "waiting":
-                self.applications.want_master(app, now_ns)
+                self.applications.request_master(app, now_ns)
         self.applications.announce_term()
         context.apply(context.scheduler.hold(False), now_ns)
         self.drains.sync(now_ns)

@@ -83,7 +83,7 @@ class AllowBox(Outbox[Allow]):
         self.in_flight = Allow(epoch, self._seq, changes, grace_ns)
         return self.in_flight
 
-    def coming(self) -> dict[tuple[str, int], tuple[int, int]]:
+    def count_pending(self) -> dict[tuple[str, int], tuple[int, int]]:
         """Return the changes that the Tubo has not applied yet, as (app, unit) -> (increase, decrease)."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
         reported = self.in_flight.changes if self.in_flight is not None else ()
@@ -121,7 +121,7 @@ class GrantBox(Outbox[Granted]):
         """Queue a request to return ``count`` resource units on ``machine`` as their task instances finish."""
         self._requested[unit, machine] = self._requested.get((unit, machine), 0) + count
 
-    def lost(self, machine: str) -> dict[int, int]:
+    def queue_lost(self, machine: str) -> dict[int, int]:
         """Queue a notice that ``machine`` is lost; drop its unsent changes and return the dropped grant counts."""
         dropped = {unit: count for (unit, there), count in self._more.items() if there == machine}
         for box in (self._more, self._less, self._requested):
@@ -135,11 +135,11 @@ class GrantBox(Outbox[Granted]):
         """Queue a notice that ``machine`` may run workers which the application does not know."""
         self._unclaimed[machine] = None
 
-    def disabled(self, machine: str) -> None:
+    def queue_disabled(self, machine: str) -> None:
         """Queue a notice that ``machine`` was disabled."""
         self._may_use[machine] = False
 
-    def enabled(self, machine: str) -> None:
+    def queue_enabled(self, machine: str) -> None:
         """Queue a notice that ``machine`` was enabled again."""
         self._may_use[machine] = True
 
@@ -171,7 +171,7 @@ class GrantBox(Outbox[Granted]):
         )
         return self.in_flight
 
-    def coming(self) -> dict[int, int]:
+    def count_pending(self) -> dict[int, int]:
         """Return, per resource unit, the number of grants that the application master has not received yet."""
         found: dict[int, int] = {}
         reported = self.in_flight.grants if self.in_flight is not None else ()

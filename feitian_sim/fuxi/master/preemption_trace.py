@@ -22,7 +22,7 @@ def describe_preemptions(scheduler: Scheduler, moves: Moves) -> Iterator[Displac
     has_quota_victims = any(reason == "quota" for _, _, reason in victims)
     for unit, index, reason in victims:
         counts = gangs.get(unit, {index: 1})
-        machine = scheduler.standing().machine(index)
+        machine = scheduler.inspect().machine(index)
         is_replaceable = len(counts) == 1 and not (machine.gpu_of(unit) and machine.has_shared_gpus())
         limits = [*_describe_machines(scheduler, unit, counts), *_describe_quotas(unit, total(counts), has_quota_victims)]
         yield Displaced(
@@ -46,8 +46,8 @@ def _describe_spared(victim: Unit, machine: Machine) -> Iterator[str]:
 
 def _describe_machines(scheduler: Scheduler, victim: Unit, counts: Mapping[int, int]) -> Iterator[str]:
     for index, count in counts.items():
-        machine = scheduler.standing().machine(index)
-        left = list(machine.coming())
+        machine = scheduler.inspect().machine(index)
+        left = list(machine.predict_free())
         if machine.has_shared_gpus():
             # What is left of one GPU is of no use on another.
             left[scheduler.dimensions.gpu] = 0
@@ -60,10 +60,10 @@ def _describe_machines(scheduler: Scheduler, victim: Unit, counts: Mapping[int, 
 def _describe_quotas(victim: Unit, count: int, has_quota_victims: bool) -> Iterator[str]:
     group = victim.group
     if group.maximum is not None:
-        left = [maximum - used for maximum, used in zip(group.maximum, group.planned_use(), strict=True)]
+        left = [maximum - used for maximum, used in zip(group.maximum, group.predict_use(), strict=True)]
         yield _format_limit(victim, count, group.claimed, left)
     if has_quota_victims:
-        left = [minimum - used for minimum, used in zip(group.minimum, group.planned_use(), strict=True)]
+        left = [minimum - used for minimum, used in zip(group.minimum, group.predict_use(), strict=True)]
         guaranteed = [claimed if rest >= 0 else 0 for claimed, rest in zip(group.claimed, left, strict=True)]
         yield _format_limit(victim, count, guaranteed, left)
 

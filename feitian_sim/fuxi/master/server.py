@@ -78,35 +78,35 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         self._sim = sim
         self._parts = parts
         self._recovery: StateRecovery | None = None
-        process.daemon.holds = self._held_bytes
-        process.daemon.export("fuxi.instances_waiting_count", self._instances_waiting)
+        process.daemon.holds = self._estimate_memory_bytes
+        process.daemon.export("fuxi.instances_waiting_count", self._count_waiting_instances)
         for request, need in REQUESTS.items():
             self.serve(request, LeaderTerm.serve, need)
 
-    def _held_bytes(self) -> int:
+    def _estimate_memory_bytes(self) -> int:
         """Estimate memory use as 10 kB per machine and per unfinished application. Source: own assumption."""
         context = None if self.term is None else self.term.core.context
         return 0 if context is None else 10_000 * (len(context.machines) + len(context.apps))
 
-    def _instances_waiting(self) -> float:
+    def _count_waiting_instances(self) -> float:
         if self.term is None:
             return math.nan
-        return sum([wanted for _, _, wanted, _ in self.term.core.context.scheduler.waiting()])
+        return sum([wanted for _, _, wanted, _ in self.term.core.context.scheduler.list_waiting()])
 
     def elected(self) -> None:
         """Handle winning the election: recover the durable state from Nuwa, then start serving."""
         if self._sim.now:
-            self._recovery = StateRecovery(self.client, self._parts.shelf, self._recovered, self._not_recovered)
+            self._recovery = StateRecovery(self.client, self._parts.shelf, self._on_recovered, self._on_recovery_failed)
         else:
             # It has led since before time 0, as the first.
             self._start(1, Recovered())
 
-    def _recovered(self, recovery: StateRecovery, recovered: Recovered) -> None:
+    def _on_recovered(self, recovery: StateRecovery, recovered: Recovered) -> None:
         if recovery is self._recovery:
             self._recovery = None
             self._start(recovery.epoch, recovered)
 
-    def _not_recovered(self, recovery: StateRecovery) -> None:
+    def _on_recovery_failed(self, recovery: StateRecovery) -> None:
         if recovery is self._recovery:
             self.step_down()
 

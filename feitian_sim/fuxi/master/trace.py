@@ -37,9 +37,9 @@ def emit_waiting(sim: Simulation, context: MasterContext) -> None:
     except AssertionError as error:
         problem = str(error)
     sim.emit(AccountingAudited(MASTER_ROLE, problem))
-    standing = scheduler.standing()
+    standing = scheduler.inspect()
     sim.emit(Adjusted(context.epoch, standing.preempts))
-    waiting = list(standing.waiting())
+    waiting = list(standing.list_waiting())
     if not waiting:
         return
     for group, stays, claimed, minimum in standing.groups():
@@ -47,10 +47,10 @@ def emit_waiting(sim: Simulation, context: MasterContext) -> None:
     names = [machine.name for machine in context.machines]
     for machine in context.machines:
         if machine.standing == "up" and not machine.disabled:
-            free, coming = scheduler.free(machine.index), standing.coming(machine.index)
+            free, coming = scheduler.free(machine.index), standing.predict_free(machine.index)
             sim.emit(MachineFree(machine.name, amounts_of(free), amounts_of(coming)))
-            with_gangs = standing.held(machine.index, with_gangs=True)
-            for group, vector in standing.held(machine.index).items():
+            with_gangs = standing.sum_held(machine.index, with_gangs=True)
+            for group, vector in standing.sum_held(machine.index).items():
                 sim.emit(GroupHolds(machine.name, group, amounts_of(vector), amounts_of(with_gangs[group])))
     for request in waiting:
         requested, avoid = amounts_of(request.vector), " ".join(names[index] for index in request.avoid)
@@ -81,7 +81,7 @@ class _QueueTracer:
         self._last: object = None
 
     def trace(self, moves: Sequence[Move]) -> None:
-        context, view = self._context, self._context.scheduler.standing()
+        context, view = self._context, self._context.scheduler.inspect()
         units, capacities = view.units(), view.capacities()
         granted: dict[tuple[str, int], Counter[int]] = {}
         for move in moves:
@@ -131,7 +131,7 @@ class _MasterTracer:
         placed = {move.app for move in moves if move.unit == MASTER and move.count > 0}
         # The master of each such job, and whether the job is starting.
         masters: dict[Unit, bool] = {}
-        for unit in scheduler.standing().units():
+        for unit in scheduler.inspect().units():
             if unit.app.is_service or unit.app.ended:
                 continue
             has_processes = bool(unit.held or unit.returning)

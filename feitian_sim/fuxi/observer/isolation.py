@@ -24,10 +24,10 @@ class WorkerIsolation:
         self._nuwa = nuwa
         self._hosts = hosts
         self._is_isolated: dict[str, bool] = {}
-        datacenter.sim.facts.subscribe(PartitionLoaded, self._loaded)
+        datacenter.sim.facts.subscribe(PartitionLoaded, self._on_partition_loaded)
         datacenter.on_change(self._review)
 
-    def _loaded(self, _: int, fact: PartitionLoaded) -> None:
+    def _on_partition_loaded(self, _: int, fact: PartitionLoaded) -> None:
         self._is_isolated.setdefault(fact.machine, False)
         # No change is announced when paused workers are killed and replaced.
         self._review_machine(self._datacenter.machine(fact.machine))

@@ -69,11 +69,11 @@ class Sampling:
         for position, host in enumerate(hosts):
             self._capacity.set(position, [] if host.machine.is_switched_off else [(capacities[position], 1)])
             host.table.counts = self._counts
-            changed = partial(self._machine_changed, position)
+            changed = partial(self._on_machine_changed, position)
             host.table.observers.append(changed)
             host.tubo.process.on_death.append(changed)
-        sim.facts.subscribe(MachineSwitchedOff, lambda _, fact: self._switched(fact.machine, 0))
-        sim.facts.subscribe(MachineSwitchedOn, lambda _, fact: self._switched(fact.machine, 1))
+        sim.facts.subscribe(MachineSwitchedOff, lambda _, fact: self._on_machine_switched(fact.machine, 0))
+        sim.facts.subscribe(MachineSwitchedOn, lambda _, fact: self._on_machine_switched(fact.machine, 1))
         # Positions of the machines that have applications or unacknowledged reports, and maybe of some more.
         self._in_use: dict[int, None] = {}
         # The term of the FuxiMaster that grants; None while there is none.
@@ -94,13 +94,13 @@ class Sampling:
 
     # Changes
 
-    def _switched(self, machine: str, count: int) -> None:
+    def _on_machine_switched(self, machine: str, count: int) -> None:
         position = self._positions.get(machine)
         if position is not None:
             self._capacity.set(position, [(self._capacities[position], count)])
             self.update()
 
-    def _machine_changed(self, position: int) -> None:
+    def _on_machine_changed(self, position: int) -> None:
         self._in_use[position] = None
         if self._sim.facts.wants(UsageSampled):
             self._count_machine(position)
@@ -130,7 +130,7 @@ class Sampling:
         for name in context.changed_apps:
             app, coming = context.apps.get(name), []
             if app is not None:
-                coming = [(app.units[unit].vector, count) for unit, count in app.grants.coming().items()]
+                coming = [(app.units[unit].vector, count) for unit, count in app.grants.count_pending().items()]
             self._coming.set(name, coming)
         context.changed_apps.clear()
         self._meter.check_quotas(context.scheduler)
@@ -148,7 +148,7 @@ class Sampling:
         freed: _Amounts = []
         reported: _Amounts = []
         if updates is not None and machine.standing == "up":
-            freed = [(vector_on(position, app, unit), count) for app, unit, count in updates.unreported()]
+            freed = [(vector_on(position, app, unit), count) for app, unit, count in updates.list_unreported()]
             report = updates.in_flight
             if report is not None and report.seq > machine.received:
                 sent = [(vector_on(position, part.app, part.unit), part.count) for part in report.freed]
@@ -207,7 +207,7 @@ class Sampling:
             here = {(app.name, unit.number): unit for app in host.table.apps.values() for unit in app.units.values()}
             counted = {
                 (app, unit): held + returning
-                for app, unit, _, held, returning in term.core.context.scheduler.on_machine(host.machine.index)
+                for app, unit, _, held, returning in term.core.context.scheduler.list_allocations(host.machine.index)
             }
             for key in dict.fromkeys([*here, *counted]):
                 unit = here.get(key)

@@ -99,7 +99,7 @@ class UsageMeter:
     def _has_waiting_jobs(self, scheduler: Scheduler) -> bool:
         if not scheduler.has_waiting or not self.services:
             return scheduler.has_waiting
-        return any(app not in self.services for app, *_ in scheduler.waiting())
+        return any(app not in self.services for app, *_ in scheduler.list_waiting())
 
     def _check_quota(self, group: Group, capacity: Vector) -> None:
         share, wanted = _shares(group, capacity)

@@ -173,7 +173,7 @@ class Unit:
         self.preferred_racks.clear()
         self.preferred_mask = 0
 
-    def waits_since(self, now_ns: int) -> None:
+    def start_waiting(self, now_ns: int) -> None:
         """Record that this request started waiting at ``now_ns``, which sets its position in the wait queue."""
         self.since_ns = now_ns
         # A gang keeps the place of its job, also when it starts again and after a failover.
@@ -260,7 +260,7 @@ class Machine:
             kept[self._gpu] = min(kept[self._gpu], gpus.available)
         return tuple(kept)
 
-    def missing(self, shape: Shape, ending: Mapping[Unit, int]) -> list[int]:
+    def compute_shortfall(self, shape: Shape, ending: Mapping[Unit, int]) -> list[int]:
         """Return the shortfall per resource for one more process of ``shape`` after the ``ending`` processes exit.
 
         A value of zero or less means that there is no shortfall.
@@ -318,9 +318,9 @@ class Machine:
         assert self.gpu_devices is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
         coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
-        return self.gpu_devices.foreseen(going, coming)
+        return self.gpu_devices.predict(going, coming)
 
-    def ending(self) -> dict[Unit, int]:
+    def count_ending(self) -> dict[Unit, int]:
         """Return, per resource unit, the number of processes here that were revoked or requested to exit."""
         here = self.index
         return {
@@ -329,13 +329,13 @@ class Machine:
             if here in unit.requested or here in unit.returning
         }
 
-    def coming(self) -> Vector:
+    def predict_free(self) -> Vector:
         """Return the resources that will be free and unreserved once all revoked and reclaimed processes exit."""
-        return self.free_after(self.ending())
+        return self.free_after(self.count_ending())
 
     def is_in_the_way(self, running: Unit) -> bool:
         """Whether the claims are short of a resource that ``running`` uses, once the revoked processes have exited."""
-        ending = self.ending()
+        ending = self.count_ending()
         left = self.free_after(ending)
         for dimension, _ in running.shape.needs:
             if left[dimension] < 0 and any(unit.shape.vector[dimension] for unit in self.claims):
@@ -343,7 +343,7 @@ class Machine:
         return self.gpu_of(running) > 0 and self.gpus_without(ending).is_overbooked
 
 
-def added(counts: dict[int, int], key: int, count: int) -> None:
+def add_count(counts: dict[int, int], key: int, count: int) -> None:
     """Add ``count`` to ``counts[key]``, and delete the key if the result is zero."""
     now = counts.get(key, 0) + count
     if now:
@@ -408,7 +408,7 @@ class Accounting:
             used[dimension] += amount * count
         if machine.gpu_devices is not None and (needed := machine.gpu_of(unit)):
             machine.gpu_devices.take(unit, needed, count)
-        added(unit.held, machine.index, count)
+        add_count(unit.held, machine.index, count)
         machine.units[unit] = None
         if unit.party.used is not group.used:
             add(unit.party.used, unit.shape, count)
@@ -417,15 +417,15 @@ class Accounting:
 
     def notify(self, unit: Unit, machine: Machine, count: int) -> None:
         """Mark ``count`` grants of ``unit`` as revoked, or undo that; they count as used until their processes exit."""
-        added(unit.held, machine.index, -count)
-        added(unit.returning, machine.index, count)
-        self._releases(unit, count)
+        add_count(unit.held, machine.index, -count)
+        add_count(unit.returning, machine.index, count)
+        self._count_releasing(unit, count)
         unit.group.holding[unit.priority] -= count
 
     def request_return(self, unit: Unit, machine: Machine, count: int) -> None:
         """Adjust by ``count`` the number of this unit's grants on ``machine`` that the application must return."""
-        added(unit.requested, machine.index, count)
-        self._releases(unit, count)
+        add_count(unit.requested, machine.index, count)
+        self._count_releasing(unit, count)
         if unit.requested:
             self.requested[unit] = None
         else:
@@ -439,22 +439,22 @@ class Accounting:
         expected = [(self.machines[index], count) for index, count in unit.requested.items()]
         for machine, count in expected:
             self.request_return(unit, machine, -count)
-            while machine.claims and min(machine.coming()) < 0:
+            while machine.claims and min(machine.predict_free()) < 0:
                 self.claim(next(reversed(machine.claims)), machine, -1)
         return expected
 
-    def gone(self, unit: Unit, machine: Machine, count: int) -> int:
+    def free_exited(self, unit: Unit, machine: Machine, count: int) -> int:
         """Free up to ``count`` grants whose processes exited, revoked grants first. Return the number freed."""
         index = machine.index
         reported = 0
         if unit.returning and (reported := min(count, unit.returning.get(index, 0))):
-            added(unit.returning, index, -reported)
-            self._releases(unit, -reported)
+            add_count(unit.returning, index, -reported)
+            self._count_releasing(unit, -reported)
         unreported = min(count - reported, unit.held.get(index, 0))
         if unreported:
             if unit.requested and index in unit.requested:
                 self.request_return(unit, machine, -min(unreported, unit.requested[index]))
-            added(unit.held, index, -unreported)
+            add_count(unit.held, index, -unreported)
             unit.group.holding[unit.priority] -= unreported
         went = reported + unreported
         if not went:
@@ -474,7 +474,7 @@ class Accounting:
 
     def claim(self, unit: Unit, machine: Machine, count: int) -> None:
         """Adjust by ``count`` the number of grants reserved for ``unit`` on ``machine``."""
-        added(unit.claimed, machine.index, count)
+        add_count(unit.claimed, machine.index, count)
         add(unit.group.claimed, unit.shape, count)
         add(unit.party.changing, unit.shape, count)
         if unit.has_firm_claims:
@@ -508,7 +508,7 @@ class Accounting:
         return machines
 
     @staticmethod
-    def _releases(unit: Unit, count: int) -> None:
+    def _count_releasing(unit: Unit, count: int) -> None:
         """Adjust by ``count`` the number of this unit's grants that are being released."""
         add(unit.group.returning, unit.shape, count)
         add(unit.party.changing, unit.shape, -count)

@@ -117,7 +117,7 @@ class Backfill:
 
     # Events
 
-    def changed(self, moves: Moves, now_ns: int) -> None:
+    def offer_freed(self, moves: Moves, now_ns: int) -> None:
         """Offer the resources that an event has freed, now or in a cycle."""
         if self.defers:
             self._granting.defer(moves)
@@ -143,7 +143,7 @@ class Backfill:
         if gang.estimate_ns:
             self._running[gang] = None
 
-    def released(self, gang: Unit, now_ns: int) -> None:
+    def on_gang_released(self, gang: Unit, now_ns: int) -> None:
         """Record that processes of ``gang`` have ended."""
         self._is_stale = True
         if gang.held or gang.returning:
@@ -165,7 +165,7 @@ class Backfill:
             self._cycle_ns = None
             self._backfill_ns = None
             if not self._granting.held:
-                self._cycle(moves, now_ns, may_backfill=is_backfill_due or not self._backfill_every_ns)
+                self._run_cycle(moves, now_ns, may_backfill=is_backfill_due or not self._backfill_every_ns)
 
     def _check_head(self, now_ns: int) -> None:
         self._check_ns = None
@@ -189,9 +189,9 @@ class Backfill:
 
     # The cycle
 
-    def _cycle(self, moves: Moves, now_ns: int, *, may_backfill: bool) -> None:
+    def _run_cycle(self, moves: Moves, now_ns: int, *, may_backfill: bool) -> None:
         tree, passed = self._tree, []
-        while (head := self._first()) is not None:
+        while (head := self._find_head()) is not None:
             if self._start_gang(head, moves) if head.is_gang else self._start_elastic(head, moves):
                 # Claims that it no longer needs are free.
                 self._granting.defer(moves)
@@ -218,7 +218,7 @@ class Backfill:
             # It was served on machines that its new reservation released. The next cycle cancels that reservation.
             self._cycle_ns = now_ns
 
-    def _first(self) -> Unit | None:
+    def _find_head(self) -> Unit | None:
         gang = self._tree.first(GANG) if self._gangs else None
         other = self._tree.first(ELASTIC) if self._elastic else None
         return gang or other if gang is None or other is None else min(gang, other, key=self._tree.precedence)
@@ -334,7 +334,7 @@ class Backfill:
             return []
         return [
             gang
-            for gang in self._tree.waiting_in(GANG)
+            for gang in self._tree.list_waiting_in(GANG)
             if gang.wanted * gang.shape.vector[0] <= free[0] and gang is not head and gang.shape.fit(free) >= gang.wanted
         ]
 

@@ -45,9 +45,9 @@ class DelayScheduling:
 
     def update(self, unit: Unit) -> None:
         """Recompute the machines that ``unit`` avoids, after its preferences, its blacklist or the time changed."""
-        unit.avoid = unit.blacklist | (self._all & ~self._accepted(unit) if self.is_on else 0)
+        unit.avoid = unit.blacklist | (self._all & ~self._find_accepted_machines(unit) if self.is_on else 0)
 
-    def _accepted(self, unit: Unit) -> int:
+    def _find_accepted_machines(self, unit: Unit) -> int:
         waited_ns = self.now_ns - unit.deadline_ns
         if waited_ns >= self._waits_ns[1] or not unit.preferred_machines or unit.is_gang:
             return self._all
@@ -63,7 +63,7 @@ class DelayScheduling:
         """The next time at which a resource request's locality delay expires; None if none is pending."""
         return self._due[0][0] if self._due else None
 
-    def due(self) -> list[Unit]:
+    def take_due(self) -> list[Unit]:
         """Return the waiting requests whose locality delay has expired, so that they now accept more machines."""
         found: dict[Unit, None] = {}
         while self._due and self._due[0][0] <= self.now_ns:

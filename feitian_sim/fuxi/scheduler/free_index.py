@@ -74,7 +74,7 @@ class _Ladder:
         self.masks: list[int] = []
         self.users: dict[int, int] = {}
 
-    def need(self, amount: int, free: Sequence[Sequence[int]], dimension: int) -> None:
+    def register(self, amount: int, free: Sequence[Sequence[int]], dimension: int) -> None:
         """Register a request for ``amount``, and index that threshold unless the threshold limit is reached."""
         self.users[amount] = self.users.get(amount, 0) + 1
         place = bisect_left(self.rungs, amount)
@@ -90,13 +90,13 @@ class _Ladder:
                 digits[machine >> 3] |= 1 << (machine & 7)
         self.masks.insert(place, int.from_bytes(digits, "little"))
 
-    def done(self, amount: int) -> None:
+    def unregister(self, amount: int) -> None:
         """Unregister a request for ``amount``; its threshold stays indexed until the slot is reused."""
         self.users[amount] -= 1
         if not self.users[amount]:
             del self.users[amount]
 
-    def moved(self, bit: int, before: int, after: int) -> None:
+    def update(self, bit: int, before: int, after: int) -> None:
         """Update the bitmasks after the free amount of machine ``bit`` changed from ``before`` to ``after``."""
         rungs = self.rungs
         if before < after:
@@ -141,7 +141,7 @@ class FreeIndex:
         if shape is None:
             shape = self._shapes[vector] = Shape(vector)
             for dimension, amount in shape.needs:
-                self._ladders[dimension].need(amount, self._shown, dimension)
+                self._ladders[dimension].register(amount, self._shown, dimension)
         shape.users += 1
         return shape
 
@@ -151,7 +151,7 @@ class FreeIndex:
         if not shape.users:
             del self._shapes[shape.vector]
             for dimension, amount in shape.needs:
-                self._ladders[dimension].done(amount)
+                self._ladders[dimension].unregister(amount)
 
     def set_capacity(self, machine: int, capacity: Vector) -> None:
         """Set a machine's capacity, from which its free fraction is computed."""
@@ -181,7 +181,7 @@ class FreeIndex:
         bit = self.bits[machine]
         for ladder, had, has in zip(self._ladders, before, free, strict=True):
             if had != has:
-                ladder.moved(bit, had, has)
+                ladder.update(bit, had, has)
         level = self._level(altogether or free, self._capacity[machine])
         if level != self._at[machine]:
             self.levels[self._at[machine]] ^= bit
@@ -224,9 +224,9 @@ class FreeIndex:
                 unsure |= ladder.rungs[place] != amount
             else:
                 unsure = True
-        return self._sifted(found, shape) if unsure and found else found
+        return self._filter_exactly(found, shape) if unsure and found else found
 
-    def _sifted(self, found: int, shape: Shape) -> int:
+    def _filter_exactly(self, found: int, shape: Shape) -> int:
         # Machines that are on the next higher rung in every dimension have room for sure.
         sure = found
         for dimension, amount in shape.needs:

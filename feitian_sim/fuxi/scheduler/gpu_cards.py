@@ -25,7 +25,7 @@ class GpuDevices:
 
     def __init__(self, gpus: int = 0) -> None:
         self.free = [ONE_GPU] * gpus
-        #: In a copy made by :meth:`foreseen`: whether a reservation did not fit.
+        #: In a copy made by :meth:`predict`: whether a reservation did not fit.
         self.is_overbooked = False
         # Unit -> for each of its processes, in order of arrival: how much it needs, and which GPUs it holds.
         self._held: dict[Hashable, list[tuple[int, tuple[int, ...]]]] = {}
@@ -79,7 +79,7 @@ class GpuDevices:
         rest.free = sorted(self.free, reverse=True)[-(-amount // ONE_GPU) :]
         return rest
 
-    def foreseen(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuDevices:
+    def predict(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuDevices:
         """Return a copy of the GPU state after the ``ending`` processes exit and the ``reserved`` ones start.
 
         ``ending`` maps a unit to a process count, and ``reserved`` maps a unit to (amount, count). If a reservation does

@@ -65,11 +65,11 @@ class SchedulerView:
         self._groups = groups
         self.preempts = preempts
 
-    def waiting(self) -> Iterator[Waiting]:
+    def list_waiting(self) -> Iterator[Waiting]:
         """Yield all pending resource requests, in no particular order."""
         is_pending = self._backfill.is_cycle_pending or self._backfill.is_backfill_pending
         held_by = "cycle" if is_pending else "order" if self._is_strict else ""
-        for unit in self._tree.waiting():
+        for unit in self._tree.list_waiting():
             room = unit.group.room(unit.shape)
             machines = self._accounting.machines if unit.avoid else ()
             avoid = tuple(machine.index for machine in machines if unit.avoid >> machine.index & 1)
@@ -93,9 +93,9 @@ class SchedulerView:
             stays = tuple(used - back for used, back in zip(group.used, group.returning, strict=True))
             yield group.name, stays, tuple(group.claimed), tuple(group.minimum)
 
-    def coming(self, machine: int) -> Vector:
+    def predict_free(self, machine: int) -> Vector:
         """Return a machine's unreserved resources that are free or are being released."""
-        return self._accounting.machines[machine].coming()
+        return self._accounting.machines[machine].predict_free()
 
     def capacities(self) -> dict[int, Vector]:
         """Return the capacity of each machine on which resources may be granted."""
@@ -115,7 +115,7 @@ class SchedulerView:
         """Return the record of a machine. The caller must not change it."""
         return self._accounting.machines[index]
 
-    def held(self, machine: int, *, with_gangs: bool = False) -> dict[str, Vector]:
+    def sum_held(self, machine: int, *, with_gangs: bool = False) -> dict[str, Vector]:
         """Return the resources that each quota group's workers hold on a machine, or with the rest of their gangs."""
         amounts: dict[str, list[int]] = {}
         of: Machine = self._accounting.machines[machine]
@@ -150,7 +150,7 @@ def check_accounting(
         assert group.firm_claims == _sum([unit for unit in own if unit.has_firm_claims], group, "claimed"), (
             f"group {group.name}: `firm_claims` is not the sum of its units"
         )
-    waiting = {(unit.app.name, unit.number): unit for unit in tree.waiting()}
+    waiting = {(unit.app.name, unit.number): unit for unit in tree.list_waiting()}
     for unit in units:
         _check_unit(unit)
         name = f"{unit.app.name}/{unit.number}"

@@ -89,7 +89,7 @@ class LocalityTree:
         for node in list(unit.entries):
             self._leave(unit, node)
 
-    def served(self, unit: Unit, machine: int, count: int) -> None:
+    def deduct_preferences(self, unit: Unit, machine: int, count: int) -> None:
         """Deduct ``count`` grants on ``machine`` from a request's machine and rack preferences."""
         if unit.preferred_machines:
             self._fulfil(unit, unit.preferred_machines, machine, machine, count)
@@ -97,12 +97,12 @@ class LocalityTree:
             rack = self._rack_of[machine]
             self._fulfil(unit, unit.preferred_racks, rack, self._machines + rack, count)
 
-    def key_decreased(self, app: App) -> None:
+    def on_key_decreased(self, app: App) -> None:
         """Reposition the waiting requests of an application after its usage or its remaining work has decreased."""
         if self._order.shifting:
             for unit in app.units.values():
                 if unit.wanted and self._top + unit.queue in unit.entries:
-                    self.queues[unit.queue].wait_queues[self._queue_key(unit)].usage_decreased(unit)
+                    self.queues[unit.queue].wait_queues[self._queue_key(unit)].on_usage_decreased(unit)
 
     def best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
         """Return (request, locality level) for the next request to serve on ``machine``, or None."""
@@ -110,17 +110,17 @@ class LocalityTree:
             return None
         free = machine.open_free()
         if self._several_groups:
-            found = self._best_for(machine, bit, free, self._within_minimum)
+            found = self._best_for(machine, bit, free, self._limit_to_minimum)
             if found is not None:
                 return found
-        return self._best_for(machine, bit, free, self._allowed)
+        return self._best_for(machine, bit, free, self._limit_to_maximum)
 
     def list_rivals(self, first: Unit, machine: Machine) -> list[Unit]:
         """Return the other requests that fit on ``machine`` and equal ``first`` by quota and priority, in order."""
         rank = self.precedence(first)[:2]
         rivals = [
             unit
-            for unit in self.waiting_in(ELASTIC)
+            for unit in self.list_waiting_in(ELASTIC)
             if unit is not first and unit.wanted and not unit.avoid >> machine.index & 1
             if can_grant(unit, machine) and self.precedence(unit)[:2] == rank
         ]
@@ -142,14 +142,16 @@ class LocalityTree:
             for wait_queue in self.queues[queue].wait_queues.values()
             if group is None or wait_queue.group is group
         ]
-        for limit in (self._within_minimum, self._allowed) if self._several_groups else (self._allowed,):
+        for limit in (
+            (self._limit_to_minimum, self._limit_to_maximum) if self._several_groups else (self._limit_to_maximum,)
+        ):
             best: Unit | None = None
             first: _Standing | None = None
             for wait_queue in wait_queues:
                 within = limit(wait_queue.group, maximum)
                 unit = wait_queue.best(within, 0, with_room) if within is not None else None
                 if unit is not None:
-                    standing = self._standing(unit, CLUSTER)
+                    standing = self._rank(unit, CLUSTER)
                     if first is None or standing < first:
                         best, first = unit, standing
             if best is not None:
@@ -162,15 +164,15 @@ class LocalityTree:
 
     def precedence(self, unit: Unit) -> tuple[Any, ...]:
         """Return the sort key of a waiting request; the smallest key is served first."""
-        guaranteed = not self._several_groups or unit.group.guaranteed(unit.shape) > 0
-        return (not guaranteed, *self._standing(unit, CLUSTER))
+        guaranteed = not self._several_groups or unit.group.count_guaranteed(unit.shape) > 0
+        return (not guaranteed, *self._rank(unit, CLUSTER))
 
-    def waiting(self) -> Iterator[Unit]:
+    def list_waiting(self) -> Iterator[Unit]:
         """Yield all waiting resource requests."""
         for queue in range(len(self.queues)):
-            yield from self.waiting_in(queue)
+            yield from self.list_waiting_in(queue)
 
-    def waiting_in(self, queue: int) -> Iterator[Unit]:
+    def list_waiting_in(self, queue: int) -> Iterator[Unit]:
         """Yield the requests in one queue of the cluster."""
         for wait_queue in self.queues[queue].wait_queues.values():
             yield from wait_queue.units()
@@ -192,12 +194,12 @@ class LocalityTree:
                 within = limit(wait_queue.group, free)
                 unit = wait_queue.best(within, bit) if within is not None else None
                 if unit is not None:
-                    standing = self._standing(unit, queue.level)
+                    standing = self._rank(unit, queue.level)
                     if first is None or standing < first:
                         best, first = (unit, queue.level), standing
         return best
 
-    def _standing(self, unit: Unit, level: int) -> _Standing:
+    def _rank(self, unit: Unit, level: int) -> _Standing:
         return (-unit.priority, level, self.key(unit), unit.turn)
 
     def key(self, unit: Unit) -> float:
@@ -207,10 +209,10 @@ class LocalityTree:
         return self.policy.key(unit.party) if self._compared else 0.0
 
     @staticmethod
-    def _within_minimum(group: Group, free: Sequence[int]) -> Sequence[int] | None:
+    def _limit_to_minimum(group: Group, free: Sequence[int]) -> Sequence[int] | None:
         """Limit ``free`` to the group's unused guaranteed quota; return None if nothing remains."""
         if any(group.firm_claims):
-            free = LocalityTree._allowed(group, free)
+            free = LocalityTree._limit_to_maximum(group, free)
         within = [
             there if there < sure - used else sure - used
             for there, sure, used in zip(free, group.minimum, group.used, strict=True)
@@ -218,7 +220,7 @@ class LocalityTree:
         return within if max(within) > 0 else None
 
     @staticmethod
-    def _allowed(group: Group, free: Sequence[int]) -> Sequence[int]:
+    def _limit_to_maximum(group: Group, free: Sequence[int]) -> Sequence[int]:
         """Limit ``free`` to the group's maximum quota, and mark the group as ``capped`` if the limit applies."""
         if group.maximum is None:
             return free

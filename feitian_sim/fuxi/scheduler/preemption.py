@@ -89,14 +89,16 @@ class Preemption(Component):
         places: dict[tuple[Reason, Group, int], dict[int, int]] = {}
         # The highest priority for which nothing was found; then there is nothing for a lower one either.
         vain: dict[tuple[Reason, Group, Shape], int] = {}
-        waiting = sorted((unit for unit in self._tree.waiting() if unit.queue != UNADMITTED), key=self._tree.precedence)
-        if self._accounting.requested and any(True for unit in waiting for _ in self._rights(unit)):
+        waiting = sorted(
+            (unit for unit in self._tree.list_waiting() if unit.queue != UNADMITTED), key=self._tree.precedence
+        )
+        if self._accounting.requested and any(True for unit in waiting for _ in self._list_rights(unit)):
             self._withdraw(moves, touched)
         pending = PreemptionRound(self._accounting)
         is_barred = False
         is_behind_barrier = False
         for unit in waiting:
-            for reason in self._rights(unit):
+            for reason in self._list_rights(unit):
                 if is_barred and reason == "preempted":
                     continue
                 left = unit.wanted - total(unit.claimed)
@@ -108,7 +110,7 @@ class Preemption(Component):
                     continue
                 search = searches.get((*same, unit.priority))
                 if search is None:
-                    search = searches[*same, unit.priority] = _Search(self._places(unit, reason, places))
+                    search = searches[*same, unit.priority] = _Search(self._list_places(unit, reason, places))
                 self._displace(unit, left, reason, search, pending)
                 if search.exhausted:
                     vain[same] = unit.priority
@@ -124,7 +126,7 @@ class Preemption(Component):
         """Preempt by priority for these masters only; return the machines with new reservations."""
         pending = PreemptionRound(self._accounting)
         for master in masters:
-            search = _Search(self._places(master, "preempted", {}))
+            search = _Search(self._list_places(master, "preempted", {}))
             self._displace(master, master.wanted - total(master.claimed), "preempted", search, pending)
         return list(pending.commit(moves))
 
@@ -135,7 +137,7 @@ class Preemption(Component):
                 moves.add(unit, machine.index, count, "fairness")
                 touched[machine] = None
 
-    def _rights(self, unit: Unit) -> Iterator[Reason]:
+    def _list_rights(self, unit: Unit) -> Iterator[Reason]:
         if any(held and priority < unit.priority for priority, held in unit.group.holding.items()):
             yield "preempted"
         borrowed = any(group is not unit.group and group.over_minimum() for group in self._groups)
@@ -153,7 +155,7 @@ class Preemption(Component):
             while left and has_room(machine, gang.shape) and max(gang.group.over_maximum(gang.shape)) <= 0:
                 trial.claim(claim, machine)
                 left -= 1
-        self._displace(gang, left, reason, _Search(self._places(gang, reason, {})), trial)
+        self._displace(gang, left, reason, _Search(self._list_places(gang, reason, {})), trial)
         self._reported += 1
         if total(gang.claimed) == gang.wanted:
             pending.merge(trial)
@@ -185,7 +187,7 @@ class Preemption(Component):
         for skipped in avoided:
             search.push(skipped)
 
-    def _places(
+    def _list_places(
         self, unit: Unit, reason: Reason, known: dict[tuple[Reason, Group, int], dict[int, int]]
     ) -> Iterator[tuple[int, Machine]]:
         """Yield the lowest priority that can be preempted on a machine, and the machine, in ascending order."""
@@ -230,10 +232,10 @@ class Preemption(Component):
         if not machine.up or machine.closed or (reason != "quota" and machine.is_reserved_against(unit)):
             return None
         search = VictimSearch(unit, machine)
-        victims = {} if search.suffices({}) else search.choose(self._in_order(unit, machine, reason))
+        victims = {} if search.suffices({}) else search.choose(self._order_victims(unit, machine, reason))
         return None if victims is None else _Plan(machine, victims, search.compute_cost(victims), self._reported)
 
-    def _in_order(self, unit: Unit, machine: Machine, reason: Reason) -> list[Unit]:
+    def _order_victims(self, unit: Unit, machine: Machine, reason: Reason) -> list[Unit]:
         """Return the allocations on ``machine`` that ``unit`` may preempt, in preemption order."""
         ranked: list[tuple[int, tuple[float, ...], int, Unit]] = []
         for arrival, other in enumerate(machine.units):

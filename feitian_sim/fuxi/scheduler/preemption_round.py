@@ -41,7 +41,7 @@ class _Victim:
 
 def has_room(machine: Machine, shape: Shape) -> bool:
     """Whether one more process of ``shape`` fits on ``machine`` once the revoked processes have ended."""
-    return machine.up and not machine.closed and shape.fit(machine.coming()) > 0
+    return machine.up and not machine.closed and shape.fit(machine.predict_free()) > 0
 
 
 def _list_substitutes(victim: _Victim) -> list[Unit]:
@@ -166,7 +166,7 @@ class PreemptionRound:
 
     def _frees_needed_quota(self, victim: _Victim) -> bool:
         group = victim.unit.group
-        planned = group.planned_use()
+        planned = group.predict_use()
         for dimension, amount in victim.unit.shape.needs:
             if not group.claimed[dimension]:
                 continue

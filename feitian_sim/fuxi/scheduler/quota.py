@@ -126,7 +126,7 @@ class Group:
             return claimed
         return min(claimed, shape.fit([maximum - used for maximum, used in zip(self.maximum, self.used, strict=True)]))
 
-    def guaranteed(self, shape: Shape) -> int:
+    def count_guaranteed(self, shape: Shape) -> int:
         """Return how many more processes of ``shape`` fit within the group's guaranteed (minimum) quota."""
         return shape.fit([sure - used for sure, used in zip(self.minimum, self.used, strict=True)])
 
@@ -143,14 +143,14 @@ class Group:
         amounts = zip(above, self.minimum, strict=True)
         return max((amount for amount, minimum in amounts if amount or minimum), default=0) < 0
 
-    def planned_use(self) -> list[int]:
+    def predict_use(self) -> list[int]:
         """Return the usage per dimension once the pending releases and reservations are complete."""
         amounts = zip(self.used, self.returning, self.claimed, strict=True)
         return [used - back + claimed for used, back, claimed in amounts]
 
     def count_entitled(self, shape: Shape) -> int:
         """Return how many more processes of ``shape`` fit within the minimum quota, beside the planned usage."""
-        return shape.fit([minimum - used for minimum, used in zip(self.minimum, self.planned_use(), strict=True)])
+        return shape.fit([minimum - used for minimum, used in zip(self.minimum, self.predict_use(), strict=True)])
 
     def over_maximum(self, shape: Shape) -> list[int]:
         """Return by how much one more process of ``shape`` would exceed the maximum quota; <= 0 if it fits."""

@@ -78,7 +78,7 @@ class _Reclaimable:
             keys = self._keys[unit.party] = {}
         key = keys.get((unit.shape, count))
         if key is None:
-            use = _planned_use(unit.party)
+            use = _predict_use(unit.party)
             add(use, unit.shape, count)
             key = keys[unit.shape, count] = self._key(unit.party, use)
         return key
@@ -142,7 +142,7 @@ class _Reclaimable:
             among = among >> self._latest << self._latest or among
             bit = among & -among
             machine = self._machines[bit.bit_length() - 1]
-            given, has_more_room = self._needed(unit, other, machine, minimum)
+            given, has_more_room = self._choose_victims(unit, other, machine, minimum)
             if given is None:
                 self._vain[kind] = self._vain.get(kind, 0) | bit
                 continue
@@ -153,7 +153,7 @@ class _Reclaimable:
                     self._accounting.request_return(giver, machine, count - cancelled)
                     self._moves.add(giver, machine.index, cancelled - count, "fairness")
                 self._keys.pop(giver.party, None)
-                if giver in self._places and not _staying(giver, machine) and machine.index not in giver.claimed:
+                if giver in self._places and not _count_staying(giver, machine) and machine.index not in giver.claimed:
                     self._places[giver] &= ~bit
             self._accounting.claim(unit, machine, 1)
             self._keys.pop(unit.party, None)
@@ -162,15 +162,17 @@ class _Reclaimable:
             return machine
         return None
 
-    def _needed(self, unit: Unit, first: Unit, machine: Machine, minimum: float) -> tuple[dict[Unit, int] | None, bool]:
+    def _choose_victims(
+        self, unit: Unit, first: Unit, machine: Machine, minimum: float
+    ) -> tuple[dict[Unit, int] | None, bool]:
         """Return the processes to reclaim on a machine so that one more process of ``unit`` fits, and whether two do.
 
         Processes of ``first`` are reclaimed before any others. None means that not enough can be reclaimed.
         """
         if machine.is_reserved_against(unit):
             return None, False
-        ending = machine.ending()
-        short = machine.missing(unit.shape, ending)
+        ending = machine.count_ending()
+        short = machine.compute_shortfall(unit.shape, ending)
         over = unit.group.over_maximum(unit.shape)
         spare = {unit.group: over}
         uses: dict[Party, list[int]] = {}
@@ -178,8 +180,8 @@ class _Reclaimable:
         for other in self._list_donors(unit, first, machine) if max(*short, *over) > 0 else ():
             above = spare.get(other.group) or spare.setdefault(other.group, other.group.above_minimum())
             is_first = other.party not in uses
-            use = uses.get(other.party) or uses.setdefault(other.party, _planned_use(other.party))
-            for _ in range(_staying(other, machine) + _count_claims(other, unit, machine)):
+            use = uses.get(other.party) or uses.setdefault(other.party, _predict_use(other.party))
+            for _ in range(_count_staying(other, machine) + _count_claims(other, unit, machine)):
                 if not _relieves(other, unit, short, over):
                     break
                 add(use, other.shape, -1)
@@ -193,14 +195,14 @@ class _Reclaimable:
                 given[other] = given.get(other, 0) + 1
                 if machine.gpu_of(unit):
                     ending[other] = ending.get(other, 0) + 1
-                    short = machine.missing(unit.shape, ending)
+                    short = machine.compute_shortfall(unit.shape, ending)
             if max(*short, *over) <= 0:
                 break
         if max(*short, *over) > 0:
             return None, False
         if len(given) > 1:
             given = VictimSearch(unit, machine).drop_unnecessary(given)
-            short = machine.missing(unit.shape, Counter(machine.ending()) + Counter(given))
+            short = machine.compute_shortfall(unit.shape, Counter(machine.count_ending()) + Counter(given))
         return given, unit.shape.fit([-amount for amount in short]) > 0
 
     def _list_donors(self, unit: Unit, first: Unit, machine: Machine) -> Iterator[Unit]:
@@ -239,7 +241,7 @@ def _relieves(giver: Unit, unit: Unit, short: Sequence[int], over: Sequence[int]
     return any(short[place] > 0 or (same_group and over[place] > 0) for place, _ in giver.shape.needs)
 
 
-def _staying(unit: Unit, machine: Machine) -> int:
+def _count_staying(unit: Unit, machine: Machine) -> int:
     """Return how many processes of ``unit`` on ``machine`` are granted and not being reclaimed."""
     return unit.held.get(machine.index, 0) - unit.requested.get(machine.index, 0)
 
@@ -249,6 +251,6 @@ def _count_claims(giver: Unit, unit: Unit, machine: Machine) -> int:
     return 0 if machine.gpu_of(unit) else giver.claimed.get(machine.index, 0)
 
 
-def _planned_use(party: Party) -> list[int]:
+def _predict_use(party: Party) -> list[int]:
     """Return an application's, user's or group's usage once pending reservations and releases complete."""
     return [used + change for used, change in zip(party.used, party.changing, strict=True)]

@@ -1,14 +1,23 @@
-"""The scheduler's interface: pure, incremental, without a clock (F2, F3, F8).
+"""The scheduler: decides which application gets which resources, one event at a time (F2, F3, F8).
 
-Every call is one event: a request changes, processes have ended, a machine joins, leaves or is closed. The event is
-recorded, and whatever it makes possible is decided at once; the result is a list of moves. While gangs wait or a
-reservation exists, it is decided in :meth:`Scheduler.waited` instead (:mod:`.backfill`). The whole problem is never
-solved again. The caller supplies the time (``now_ns``) and the random stream. Machines are numbers in the order of
-``machines``.
+The algorithm is incremental scheduling (Fuxi, VLDB 2014, sec. 3). The whole problem is never solved again.
+
+1. An application changes its requests (:meth:`Scheduler.change_requests`). Each request takes free resources at once,
+   within its quota: on its preferred machines, then in its preferred racks, then anywhere (:mod:`.granting`).
+2. The rest of the request waits in the queues of those machines and racks, and of the cluster (:mod:`.locality_tree`).
+3. Processes exit (:meth:`Scheduler.release`). Their resources are offered to the queues of their machine, its rack and
+   the cluster, until no waiting request fits.
+4. Periodically, :meth:`Scheduler.wake` preempts for higher priorities and for quota groups below their minimum, and
+   :meth:`Scheduler.reclaim` asks applications above their fair share to give resources back.
+
+Each event returns a list of moves: grants and revocations. While gangs wait or a reservation exists, steps 1 and 3 only
+record the event, and :meth:`Scheduler.on_wait_expired` decides in a scheduling cycle (:mod:`.backfill`).
+
+The scheduler is pure: the caller supplies the time (``now_ns``) and the random stream. A *unit* is one request of an
+application, for any number of equal processes. Machines are numbers in the order of ``machines``.
 
 The cost of a call depends on what it changes. A request costs a few operations on bit sets of machines
-(:mod:`.free_index`). Freed resources cost a check of the queue heads of one machine, its rack and the cluster
-(:mod:`.locality_tree`).
+(:mod:`.free_index`). Freed resources cost a check of the queue heads of one machine, its rack and the cluster.
 """
 
 from __future__ import annotations
@@ -112,221 +121,108 @@ class Scheduler:
         self._masters = MasterLimit(self._tree, self._accounting.totals, groups, config.master_share)
         self._unadmitted = self._tree.queues[UNADMITTED].wait_queues
 
-    # Machines
+    # Steps 1 and 2: a request is granted, or waits
 
-    def machine_up(self, machine: int, capacity: Vector) -> list[Move]:
-        """Add a machine or change its capacity, and return the resulting allocation changes."""
-        context = self._accounting.machines[machine]
-        context.up = True
-        self._resize(machine, capacity)
-        return self._answer(Moves())
-
-    def machine_gone(self, machine: int) -> list[Move]:
-        """Remove a lost machine; return its lost grants as negative counts, and any resulting new grants."""
-        context = self._accounting.machines[machine]
-        moves = Moves()
-        self._drop_claims(machine)
-        for unit in list(context.units):
-            held = unit.held.get(machine, 0)
-            if held:
-                moves.add(unit, machine, -held, "machine-gone")
-            self._went(unit, machine, held + unit.returning.get(machine, 0))
-            self._tree.key_decreased(unit.app)
-        context.up = False
-        self._resize(machine, self.dimensions.zero)
-        return self._answer(moves)
-
-    def close(self, machine: int) -> list[Move]:
-        """Cordon a machine: nothing new is granted on it, but existing processes keep running."""
-        self._accounting.machines[machine].closed = True
-        self._drop_claims(machine)
-        self._backfill.invalidate()
-        self._granting.freed(self._accounting.machines[machine])
-        return self._answer(Moves())
-
-    def open(self, machine: int) -> list[Move]:
-        """Uncordon a machine, so that its resources can be granted again."""
-        self._accounting.machines[machine].closed = False
-        self._backfill.invalidate()
-        self._granting.freed(self._accounting.machines[machine])
-        return self._answer(Moves())
-
-    def is_open(self, machine: int) -> bool:
-        """Whether the index in which requests look for machines offers this one."""
-        return bool(self._accounting.index.open >> machine & 1)
-
-    def take_back(self, app: str, unit: int, machine: int) -> list[Move]:
-        """Revoke an application's grants for ``unit`` on a machine that is being drained."""
-        of, place = self._apps[app].units[unit], self._accounting.machines[machine]
-        moves = Moves()
-        for other, count in self._accounting.forgo(of):
-            moves.add(of, other.index, count, "fairness")
-            self._granting.freed(other)
-        if count := of.held.get(machine, 0):
-            self._accounting.notify(of, place, count)
-            moves.add(of, machine, -count, "drained")
-        return self._answer(moves)
-
-    # Applications
-
-    def choose_group(self, user: str, group: str = "") -> str:
-        """Return ``group``, or if that is empty the first quota group that admits ``user``."""
-        if group:
-            return group
-        return next((name for name, quota in self.groups.items() if quota.admits(user)), next(iter(self.groups)))
-
-    def add_app(
-        self,
-        app: str,
-        user: str,
-        group: str = DEFAULT,
-        submitted_ns: int = 0,
-        is_service: bool = False,
-        *,
-        number: int | None = None,
-    ) -> None:
-        """Add an application, which may then request resources. Adding it twice has no effect. Raises AccessDenied.
-
-        ``number`` orders applications that were submitted at the same time; by default they keep the order of the calls.
-        """
-        if app in self._apps and not self._apps[app].ended:
-            return
-        self.check_access(app, user, group)
-        context = self._add(app, user, self.groups[group], submitted_ns)
-        context.is_service = is_service
-        if number is not None and not context.units:
-            context.order = number
-
-    def check_access(self, app: str, user: str, group: str) -> None:
-        """Raise AccessDenied unless the quota group exists and admits the user."""
-        if group not in self.groups:
-            raise AccessDenied(f"{app}: there is no quota group {group!r} ({', '.join(self.groups)})")
-        if not self.groups[group].admits(user):
-            raise AccessDenied(f"{app}: user {user!r} may not use quota group {group!r}")
-
-    def report(self, app: str, progress: JobProgress) -> None:
-        """Record a job's task graph and remaining work for the fairness policy. Raises KeyError."""
-        context = self._apps[app]
-        context.progress = progress
-        for party in (context.party, *(unit.party for unit in context.units.values())):
-            party.job, party.known = progress, None
-        self._tree.key_decreased(context)
-
-    def remove_app(self, app: str) -> list[Move]:
-        """Remove an ended application and drop its requests; its resources count as used until they are freed."""
-        context = self._apps.get(app)
-        if context is None:
-            return []
-        context.ended = True
-        self._masters.release(context)
-        if MASTER in context.units:
-            self._backfill.allow_larger()
-        for unit in list(context.units.values()):
-            if unit.wanted:
-                unit.want(0)
-                self._tree.settle(unit)
-                self._granting.trim_claims(unit)
-            self._forget_if_done(unit)
-        if not context.units:
-            self._apps.pop(app, None)
-        return self._answer(Moves())
-
-    def define(self, app: str, unit: int, vector: Vector, priority: int = 0) -> None:
-        """Set a request's per-process resources and priority (larger is more urgent). Raises UnitRejected."""
-        known = self._apps[app].units.get(unit)
-        if known is None:
-            self._define(self._apps[app], unit, vector, priority)
-            return
-        if vector and vector != known.shape.vector:
-            if known.held or known.returning:
-                raise UnitRejected(f"{app}: the resources of unit {unit} cannot change while it runs")
-            self._tree.leave(known)
-            self._accounting.index.forget(known.shape)
-            wanted, shape = known.wanted, self._shape(app, unit, vector)
-            known.want(0)
-            known.shape = shape
-            known.want(wanted)
-        if priority != known.priority:
-            self._tree.leave(known)
-            holding = known.group.holding
-            held = total(known.held)
-            holding[known.priority] = holding.get(known.priority, 0) - held
-            holding[priority] = holding.get(priority, 0) + held
-            known.priority = priority
-            self._priorities[priority] = None
-        self._tree.settle(known)
-
-    def wants(self, app: str, changes: Sequence[UnitDemand], now_ns: int) -> list[Move]:
+    def change_requests(self, app: str, changes: Sequence[UnitDemand], now_ns: int) -> list[Move]:
         """Change an application's requests by these deltas. Raises UnitRejected, KeyError for an unknown application."""
-        return self._changed(app, changes, now_ns, False)
+        return self._apply_requests(app, changes, now_ns, are_totals=False)
 
-    def register(self, app: str, demands: Sequence[UnitDemand], now_ns: int) -> list[Move]:
-        """Replace all requests of an application, cancelling those not listed. Raises UnitRejected, KeyError."""
-        self._forget_requested(self._apps[app])
-        if len(self._apps[app].units) > 1:
-            # The job has lost its master or has a new one, so the reservation can or cannot rely on its workers.
-            self._backfill.invalidate()
-        named = [demand.unit for demand in demands]
-        others = [UnitDemand(unit, 0, priority=context.priority) for unit, context in self._apps[app].units.items()
-                  if unit not in named]  # fmt: skip
-        return self._changed(app, [*demands, *others], now_ns, True)
-
-    def freed(self, app: str, unit: int, machine: int, count: int, now_ns: int) -> list[Move]:
-        """Release the resources of ``count`` exited processes, and offer them to waiting requests at once."""
-        return self.freed_together(app, unit, ((machine, count),), now_ns)
-
-    def freed_together(self, app: str, unit: int, exited: Iterable[tuple[int, int]], now_ns: int) -> list[Move]:
-        """As :meth:`freed`, for several pairs of machine and count."""
-        context = self._apps.get(app)
-        of = None if context is None else context.units.get(unit)
-        if of is None:
-            return []
-        self._advance(now_ns)
-        for machine, count in exited:
-            self._went(of, machine, count)
-            self._granting.freed(self._accounting.machines[machine])
-        self._tree.key_decreased(of.app)
-        self._forget_if_done(of)
-        return self._answer(Moves())
-
-    # Recovery and periodic work
-
-    def adopt(self, app: str, unit: int, machine: int, count: int, vector: Vector) -> None:
-        """Record processes that already run on a machine; never rejected, even for an unknown application."""
-        context = self._apps.get(app)
-        if context is None:
-            context = self._add(app, "", next(iter(self.groups.values())), 0)
-            context.ended = True
-        of = context.units.get(unit)
-        if of is None:
-            of = self._define(context, unit, vector, 0)
-        place = self._accounting.machines[machine]
-        self._accounting.take(of, place, count)
-        self._masters.admit(context)
-        self._backfill.invalidate()
-        if of.is_gang:
-            self._backfill.track(of)
-        of.group.allow_overcommit()
-        place.overcommitted = min(place.free) < 0
-        self._accounting.show(place)
-
-    def hold(self, on: bool) -> list[Move]:
-        """Suspend granting (``on``), or resume it and offer the free resources to all waiting requests."""
-        released = self._granting.held and not on
-        self._granting.held = on
+    def _apply_requests(self, app: str, changes: Sequence[UnitDemand], now_ns: int, *, are_totals: bool) -> list[Move]:
+        """Record the changes, which are deltas unless ``are_totals``; grant what is free, and queue the rest."""
+        application = self._apps[app]
+        self._advance_clock(now_ns)
         moves = Moves()
-        if released:
-            self._admit(moves, serve=False)
-            if not self._backfill.defers:
-                self._granting.serve_all(moves)
-            for machine in self._accounting.machines:
-                if machine.claims:
-                    self._granting.freed(machine)
-        return self._answer(moves)
+        units = []
+        for change in changes:
+            unit = application.units.get(change.unit)
+            if unit is None:
+                unit = self._define(application, change.unit, change.vector, change.priority)
+            elif change.vector:
+                self.define(app, change.unit, change.vector, change.priority)
+            if change.gang is not None:
+                self._make_gang(unit, change.gang)
+            self._update_request(unit, change, now_ns, are_totals)
+            if unit.number == MASTER and unit.wanted:
+                self._masters.request(unit)
+            elif unit.wanted and not application.is_admitted:
+                # Its master runs on a machine that has not reported since a failover.
+                self._masters.admit(application)
+            units.append((unit, are_totals or bool(change.preferences)))
+        # Serve by priority, then by fairness. What a request does not get now, it waits for in the locality tree.
+        if len(units) > 1:
+            units.sort(key=lambda entry: (-entry[0].priority, self._tree.key(entry[0]), entry[0].number))
+        for unit, preferences_changed in units:
+            if unit.wanted:
+                self._serve(unit, moves)
+            self._tree.settle(unit, preferences_changed)
+        for unit, _ in units:
+            if unit.claimed:
+                self._granting.trim_claims(unit)
+        return self._finish_event(moves)
+
+    def _serve(self, unit: Unit, moves: Moves) -> None:
+        """Grant free resources to a request at once, unless it must wait for a cycle or for admission."""
+        if self._granting.held or unit.queue == UNADMITTED or self._backfill.defers:
+            return
+        if unit.is_gang:
+            self._backfill.start_if_fits(unit, moves)
+        else:
+            self._granting.serve_arrival(unit, moves)
+
+    # Step 3: freed resources are offered to the waiting requests
+
+    def release(self, app: str, unit: int, machine: int, count: int, now_ns: int) -> list[Move]:
+        """Release the resources of ``count`` exited processes, and offer them to waiting requests at once."""
+        return self.release_together(app, unit, ((machine, count),), now_ns)
+
+    def release_together(self, app: str, unit: int, exited: Iterable[tuple[int, int]], now_ns: int) -> list[Move]:
+        """As :meth:`release`, for several pairs of machine and count."""
+        application = self._apps.get(app)
+        request = None if application is None else application.units.get(unit)
+        if request is None:
+            return []
+        self._advance_clock(now_ns)
+        for machine, count in exited:
+            self._free_exited(request, machine, count)
+            self._granting.mark_changed(self._accounting.machines[machine])
+        self._tree.on_key_decreased(request.app)
+        self._forget_if_done(request)
+        return self._finish_event(Moves())
+
+    def _free_exited(self, unit: Unit, machine: int, count: int) -> None:
+        """Free the grants of ``count`` exited processes, and note which waiting requests may now fit."""
+        if self._accounting.free_exited(unit, self._accounting.machines[machine], count):
+            self._granting.on_usage_decreased(unit.group)
+            if unit.is_gang:
+                self._backfill.on_gang_released(unit, self._delay.now_ns)
+                return
+            if unit.shape.vector[0]:
+                self._backfill.may_improve = True
+            if unit.number == MASTER or unit.app.is_service:
+                self._backfill.allow_larger()
+
+    def _finish_event(self, moves: Moves) -> list[Move]:
+        """End an event: start the gangs whose claims are free, offer freed resources, and admit waiting jobs."""
+        for gang in list(self._accounting.claiming) if self._accounting.claiming else ():
+            if self._granting.settle_claims(gang, moves):
+                self._backfill.track(gang)
+        self._backfill.offer_freed(moves, self._delay.now_ns)
+        if self._unadmitted and not self._granting.held:
+            self._admit_masters(moves)
+            self._backfill.offer_freed(moves, self._delay.now_ns)
+        return moves.all()
+
+    def _admit_masters(self, moves: Moves, *, serve: bool = True) -> None:
+        while self._unadmitted and (master := self._masters.admit_next()) is not None:
+            if serve:
+                self._serve(master, moves)
+                self._tree.settle(master)
+
+    # Step 4: preemption and reclaiming
 
     def wake(self, now_ns: int) -> list[Move]:
         """Run the periodic preemption for high-priority requests and for quota groups below their minimum."""
-        self._advance(now_ns)
+        self._advance_clock(now_ns)
         within_minimum = [group for group in self.groups.values() if not group.over_minimum()]
         moves = self._adjust(now_ns)
         if any(group.over_minimum() for group in within_minimum):
@@ -343,13 +239,13 @@ class Scheduler:
         self._preemption.has_spared_borrowers = False
         if self._preempts and not self._granting.held:
             for machine in self._preemption.run(moves, self._backfill.find_barrier(), self._backfill.is_next_barrier):
-                self._granting.freed(machine)
+                self._granting.mark_changed(machine)
             self.on_preempted(moves)
         elif not self._granting.held and (masters := self._list_lost_masters()):
             for machine in self._preemption.make_room_for_masters(masters, moves):
-                self._granting.freed(machine)
+                self._granting.mark_changed(machine)
             self.on_preempted(moves)
-        self._answer(moves)
+        self._finish_event(moves)
         self._backfill.run(moves, now_ns)
         return moves.all()
 
@@ -357,33 +253,20 @@ class Scheduler:
         """Return the waiting masters whose workers hold resources. Only such a master can give these back."""
         return [
             unit
-            for unit in self._tree.waiting_in(ELASTIC)
+            for unit in self._tree.list_waiting_in(ELASTIC)
             if unit.number == MASTER and any(other.held for other in unit.app.units.values() if other is not unit)
         ]
 
-    @property
-    def next_wait_ns(self) -> int | None:
-        """The time to call :meth:`waited`, which may have passed. Call it after the other events of that instant."""
-        delay_ns, cycle_ns = self._delay.next_due_ns, self._backfill.due_ns
-        return cycle_ns if delay_ns is None else delay_ns if cycle_ns is None else min(delay_ns, cycle_ns)
-
-    def waited(self, now_ns: int) -> list[Move]:
-        """Relax the requests whose wait for their preferred machines has expired, and run a due scheduling cycle."""
-        self._advance(now_ns)
+    def reclaim(self, now_ns: int) -> list[Move]:
+        """Run the periodic fairness check: reclaim resources from applications above their fair share."""
+        self._advance_clock(now_ns)
         moves = Moves()
-        if self._delay.is_on and (relaxed := self._delay.due()):
-            self._backfill.invalidate()
-            for unit in sorted(relaxed, key=self._tree.precedence):
-                self._serve(unit, moves)
-                self._tree.settle(unit)
-            self._answer(moves)
-        self._backfill.run(moves, now_ns)
-        return moves.all()
-
-    @property
-    def has_waiting(self) -> bool:
-        """Whether a request waits for resources."""
-        return bool(self._tree.queues[ELASTIC].wait_queues or self._tree.queues[GANG].wait_queues)
+        if self.reclaims and not self._granting.held:
+            for machine in reclaim(
+                self._accounting, self._fairness, self._apps.values(), self._tree.list_waiting_in(ELASTIC), moves
+            ):
+                self._granting.mark_changed(machine)
+        return self._finish_event(moves)
 
     @property
     def may_preempt(self) -> bool:
@@ -395,139 +278,28 @@ class Scheduler:
         """Whether :meth:`reclaim` can have an effect now: nothing is reclaimed for a gang."""
         return self.reclaims and bool(self._tree.queues[ELASTIC].wait_queues)
 
-    def count_unadmitted(self) -> int:
-        """The number of jobs that wait because masters have their maximum share."""
-        return sum(wait_queue.live for wait_queue in self._unadmitted.values())
+    # Time: locality delays and scheduling cycles
 
-    def reclaim(self, now_ns: int) -> list[Move]:
-        """Run the periodic fairness check: reclaim resources from applications above their fair share."""
-        self._advance(now_ns)
+    def on_wait_expired(self, now_ns: int) -> list[Move]:
+        """Relax the requests whose wait for their preferred machines has expired, and run a due scheduling cycle."""
+        self._advance_clock(now_ns)
         moves = Moves()
-        if self.reclaims and not self._granting.held:
-            for machine in reclaim(
-                self._accounting, self._fairness, self._apps.values(), self._tree.waiting_in(ELASTIC), moves
-            ):
-                self._granting.freed(machine)
-        return self._answer(moves)
-
-    # Views
-
-    def holdings(self, app: str) -> dict[tuple[int, int], int]:
-        """Return an application's grants as (unit, machine) -> count, excluding those being released."""
-        context = self._apps.get(app)
-        units = context.units.values() if context is not None else ()
-        return {(unit.number, machine): count for unit in units for machine, count in unit.held.items()}
-
-    def on_machine(self, machine: int) -> list[tuple[str, int, Vector, int, int]]:
-        """List a machine's allocations as (application, unit, vector, count granted, count being released)."""
-        return [
-            (unit.app.name, unit.number, unit.shape.vector, unit.held.get(machine, 0), unit.returning.get(machine, 0))
-            for unit in self._accounting.machines[machine].units
-        ]
-
-    def vector_on(self, machine: int, app: str, unit: int) -> Vector:
-        """Return the per-process resources of an application's ``unit``; empty if it is not on ``machine``."""
-        context = self._apps.get(app)
-        of = None if context is None else context.units.get(unit)
-        return of.shape.vector if of is not None and of in self._accounting.machines[machine].units else ()
-
-    def waiting(self) -> Iterator[tuple[str, int, int, int]]:
-        """Yield each pending request as (application, unit, count wanted, start of the wait in ns)."""
-        for unit in self._tree.waiting():
-            yield unit.app.name, unit.number, unit.wanted, unit.since_ns
-
-    def standing(self) -> SchedulerView:
-        """A read-only view of the present state, for checkers."""
-        groups = tuple(self.groups.values())
-        return SchedulerView(
-            self._accounting, self._tree, self._apps, groups, self._preempts, self._backfill, self._is_strict
-        )
-
-    def free(self, machine: int) -> Vector:
-        """The grantable resources of a machine."""
-        return self._accounting.index.free(machine)
-
-    def used_on(self, machine: int) -> Vector:
-        """The granted resources of a machine, including those being released."""
-        of = self._accounting.machines[machine]
-        return tuple([whole - free for whole, free in zip(of.capacity, of.free, strict=True)])
-
-    def capacity(self) -> Vector:
-        """The capacity of all machines together."""
-        return tuple(self._accounting.totals)
-
-    def used(self) -> Vector:
-        """Return the total granted resources, including those being released."""
-        return tuple(sum(column) for column in zip(*(group.used for group in self.groups.values()), strict=True))
-
-    def check(self) -> None:
-        """Raises AssertionError when an invariant is broken."""
-        check_accounting(self._accounting, self.groups, self._apps, self._tree)
-        check_reservation(self._accounting, self._backfill, self._granting.held)
-        check_admission(self._masters, self._apps)
-
-    # Internals
-
-    def _changed(self, app: str, changes: Sequence[UnitDemand], now_ns: int, totals: bool) -> list[Move]:
-        context = self._apps[app]
-        self._advance(now_ns)
-        moves = Moves()
-        units = []
-        for change in changes:
-            unit = context.units.get(change.unit)
-            if unit is None:
-                unit = self._define(context, change.unit, change.vector, change.priority)
-            elif change.vector:
-                self.define(app, change.unit, change.vector, change.priority)
-            if change.gang is not None:
-                self._make_gang(unit, change.gang)
-            self._change(unit, change, now_ns, totals)
-            if unit.number == MASTER and unit.wanted:
-                self._masters.request(unit)
-            elif unit.wanted and not context.is_admitted:
-                # Its master runs on a machine that has not reported since a failover.
-                self._masters.admit(context)
-            units.append((unit, totals or bool(change.preferences)))
-        if len(units) > 1:
-            units.sort(key=lambda entry: (-entry[0].priority, self._tree.key(entry[0]), entry[0].number))
-        for unit, preferences_changed in units:
-            if unit.wanted:
-                self._serve(unit, moves)
-            self._tree.settle(unit, preferences_changed)
-        for unit, _ in units:
-            if unit.claimed:
-                self._granting.trim_claims(unit)
-        return self._answer(moves)
-
-    def _serve(self, unit: Unit, moves: Moves) -> None:
-        """Grant free resources to a request at once, unless it must wait for a cycle or for admission."""
-        if self._granting.held or unit.queue == UNADMITTED or self._backfill.defers:
-            return
-        if unit.is_gang:
-            self._backfill.start_if_fits(unit, moves)
-        else:
-            self._granting.serve_arrival(unit, moves)
-
-    def _make_gang(self, unit: Unit, gang: Gang) -> None:
-        if not unit.is_gang:
-            self._tree.leave(unit)
-            for machine in self._accounting.drop_claims(unit):
-                self._granting.freed(machine)
-            unit.is_gang, unit.queue, unit.estimate_ns = True, GANG, gang.estimate_ns
-        # After a failover, the job may report before its machines do.
-        unit.granted_ns = unit.granted_ns or gang.granted_ns
-        if unit.held:
-            self._backfill.track(unit)
-        if unit is self._backfill.holder or unit.wanted:
+        if self._delay.is_on and (relaxed := self._delay.take_due()):
             self._backfill.invalidate()
+            for unit in sorted(relaxed, key=self._tree.precedence):
+                self._serve(unit, moves)
+                self._tree.settle(unit)
+            self._finish_event(moves)
+        self._backfill.run(moves, now_ns)
+        return moves.all()
 
-    def _admit(self, moves: Moves, *, serve: bool = True) -> None:
-        while self._unadmitted and (master := self._masters.admit_next()) is not None:
-            if serve:
-                self._serve(master, moves)
-                self._tree.settle(master)
+    @property
+    def next_wait_ns(self) -> int | None:
+        """The time to call :meth:`on_wait_expired`, which may have passed. Call it after the other events of that instant."""
+        delay_ns, cycle_ns = self._delay.next_due_ns, self._backfill.due_ns
+        return cycle_ns if delay_ns is None else delay_ns if cycle_ns is None else min(delay_ns, cycle_ns)
 
-    def _advance(self, now_ns: int) -> None:
+    def _advance_clock(self, now_ns: int) -> None:
         self._delay.now_ns = now_ns
         ages = self._ages
         if not ages.is_read:
@@ -536,15 +308,34 @@ class Scheduler:
             ages.now_ns = now_ns
             self._tree.rerank()
 
-    def _change(self, unit: Unit, change: UnitDemand, now_ns: int, totals: bool) -> None:
+    # Defining and updating requests
+
+    def register(self, app: str, demands: Sequence[UnitDemand], now_ns: int) -> list[Move]:
+        """Replace all requests of an application, cancelling those not listed. Raises UnitRejected, KeyError."""
+        self._forget_requested(self._apps[app])
+        if len(self._apps[app].units) > 1:
+            # The job has lost its master or has a new one, so the reservation can or cannot rely on its workers.
+            self._backfill.invalidate()
+        named = [demand.unit for demand in demands]
+        units = self._apps[app].units
+        others = [UnitDemand(number, 0, priority=unit.priority) for number, unit in units.items() if number not in named]
+        return self._apply_requests(app, [*demands, *others], now_ns, are_totals=True)
+
+    def _forget_requested(self, app: App) -> None:
+        """Cancel reclaim requests, which the application master may have missed; they are issued again later."""
+        for unit in app.units.values():
+            for machine, _ in self._accounting.forgo(unit):
+                self._granting.mark_changed(machine)
+
+    def _update_request(self, unit: Unit, change: UnitDemand, now_ns: int, are_totals: bool) -> None:
         before = unit.wanted
-        if totals:
+        if are_totals:
             unit.want(0)
             unit.forget_preferences()
         unit.want(max(0, unit.wanted + change.wanted))
         if unit.wanted and not before:
             self._tree.leave(unit)
-            unit.waits_since(now_ns)
+            unit.start_waiting(now_ns)
         for preference in change.preferences:
             if preference.level == "machine":
                 preferred, place = unit.preferred_machines, self._indices.get(preference.name)
@@ -568,55 +359,81 @@ class Scheduler:
         else:
             self._delay.update(unit)
 
-    def _answer(self, moves: Moves) -> list[Move]:
-        for gang in list(self._accounting.claiming) if self._accounting.claiming else ():
-            if self._granting.settle_claims(gang, moves):
-                self._backfill.track(gang)
-        self._backfill.changed(moves, self._delay.now_ns)
-        if self._unadmitted and not self._granting.held:
-            self._admit(moves)
-            self._backfill.changed(moves, self._delay.now_ns)
-        return moves.all()
+    def _make_gang(self, unit: Unit, gang: Gang) -> None:
+        if not unit.is_gang:
+            self._tree.leave(unit)
+            for machine in self._accounting.drop_claims(unit):
+                self._granting.mark_changed(machine)
+            unit.is_gang, unit.queue, unit.estimate_ns = True, GANG, gang.estimate_ns
+        # After a failover, the job may report before its machines do.
+        unit.granted_ns = unit.granted_ns or gang.granted_ns
+        if unit.held:
+            self._backfill.track(unit)
+        if unit is self._backfill.holder or unit.wanted:
+            self._backfill.invalidate()
 
-    def _went(self, unit: Unit, machine: int, count: int) -> None:
-        if self._accounting.gone(unit, self._accounting.machines[machine], count):
-            self._granting.usage_decreased(unit.group)
-            if unit.is_gang:
-                self._backfill.released(unit, self._delay.now_ns)
-                return
-            if unit.shape.vector[0]:
-                self._backfill.may_improve = True
-            if unit.number == MASTER or unit.app.is_service:
-                self._backfill.allow_larger()
+    def define(self, app: str, unit: int, vector: Vector, priority: int = 0) -> None:
+        """Set a request's per-process resources and priority (larger is more urgent). Raises UnitRejected."""
+        known = self._apps[app].units.get(unit)
+        if known is None:
+            self._define(self._apps[app], unit, vector, priority)
+            return
+        if vector and vector != known.shape.vector:
+            if known.held or known.returning:
+                raise UnitRejected(f"{app}: the resources of unit {unit} cannot change while it runs")
+            self._tree.leave(known)
+            self._accounting.index.forget(known.shape)
+            wanted, shape = known.wanted, self._register_shape(app, unit, vector)
+            known.want(0)
+            known.shape = shape
+            known.want(wanted)
+        if priority != known.priority:
+            self._tree.leave(known)
+            holding = known.group.holding
+            held = total(known.held)
+            holding[known.priority] = holding.get(known.priority, 0) - held
+            holding[priority] = holding.get(priority, 0) + held
+            known.priority = priority
+            self._priorities[priority] = None
+        self._tree.settle(known)
 
-    def _resize(self, machine: int, capacity: Vector) -> None:
-        groups: list[Group] = list(self.groups.values())
-        self._accounting.resize(self._accounting.machines[machine], capacity, groups)
-        self._tree.rerank()
-        self._backfill.invalidate()
-        for group in groups:
-            self._granting.usage_decreased(group)
-        if any(any(group.firm_claims) for group in groups):
-            self._drop_overbooked_claims()
-        self._granting.freed(self._accounting.machines[machine])
+    def _define(self, app: App, unit: int, vector: Vector, priority: int) -> Unit:
+        request = app.units[unit] = Unit(app, unit, self._register_shape(app.name, unit, vector), priority)
+        self._priorities[priority] = None
+        if self._compares == "task" and unit != MASTER:
+            request.party = self._find_party(app.name, app.user, app.group, app.submitted_ns)
+            request.party.job, request.party.task = app.party.job, unit - 1
+        return request
 
-    def _drop_overbooked_claims(self) -> None:
-        """Cancel the firm claims for which a smaller cluster has no quota; they would block their group."""
-        for unit in self._tree.waiting():
-            if unit.has_firm_claims and unit.group.is_overbooked(unit.shape):
-                for machine in self._accounting.drop_claims(unit):
-                    self._granting.freed(machine)
+    def _register_shape(self, app: str, unit: int, vector: Vector) -> Shape:
+        # Only a master may need nothing: any number of workers would fit.
+        if len(vector) != len(self._accounting.totals) or min(vector) < 0 or (unit != MASTER and not any(vector)):
+            raise UnitRejected(f"{app}: unit {unit} needs a vector of {', '.join(self.dimensions.names)}, not {vector}")
+        return self._accounting.index.shape(vector)
 
-    def _drop_claims(self, machine: int) -> None:
-        context = self._accounting.machines[machine]
-        for unit, count in list(context.claims.items()):
-            self._accounting.claim(unit, context, -count)
+    # Applications
 
-    def _forget_requested(self, app: App) -> None:
-        """Cancel reclaim requests, which the application master may have missed; they are issued again later."""
-        for unit in app.units.values():
-            for machine, _ in self._accounting.forgo(unit):
-                self._granting.freed(machine)
+    def add_app(
+        self,
+        app: str,
+        user: str,
+        group: str = DEFAULT,
+        submitted_ns: int = 0,
+        is_service: bool = False,
+        *,
+        number: int | None = None,
+    ) -> None:
+        """Add an application, which may then request resources. Adding it twice has no effect. Raises AccessDenied.
+
+        ``number`` orders applications that were submitted at the same time; by default they keep the order of the calls.
+        """
+        if app in self._apps and not self._apps[app].ended:
+            return
+        self.check_access(app, user, group)
+        application = self._add(app, user, self.groups[group], submitted_ns)
+        application.is_service = is_service
+        if number is not None and not application.units:
+            application.order = number
 
     def _add(self, app: str, user: str, group: Group, submitted_ns: int) -> App:
         known = self._apps.get(app)
@@ -625,12 +442,14 @@ class Scheduler:
             known.ended = False
             return known
         self._submissions += 1
-        context = App(app, user, group, self._party(app, user, group, submitted_ns), submitted_ns, self._submissions)
-        context.has_reports = self.needs_progress
-        self._apps[app] = context
-        return context
+        application = App(
+            app, user, group, self._find_party(app, user, group, submitted_ns), submitted_ns, self._submissions
+        )
+        application.has_reports = self.needs_progress
+        self._apps[app] = application
+        return application
 
-    def _party(self, app: str, user: str, group: Group, submitted_ns: int) -> Party:
+    def _find_party(self, app: str, user: str, group: Group, submitted_ns: int) -> Party:
         kind = self._compares
         if kind in ("app", "task"):
             own = Party(app, [0] * len(group.used), self._accounting.totals)
@@ -643,19 +462,45 @@ class Scheduler:
             party = self._parties[name] = Party(name, used, self._accounting.totals, group.minimum)
         return party
 
-    def _define(self, app: App, unit: int, vector: Vector, priority: int) -> Unit:
-        made = app.units[unit] = Unit(app, unit, self._shape(app.name, unit, vector), priority)
-        self._priorities[priority] = None
-        if self._compares == "task" and unit != MASTER:
-            made.party = self._party(app.name, app.user, app.group, app.submitted_ns)
-            made.party.job, made.party.task = app.party.job, unit - 1
-        return made
+    def choose_group(self, user: str, group: str = "") -> str:
+        """Return ``group``, or if that is empty the first quota group that admits ``user``."""
+        if group:
+            return group
+        return next((name for name, quota in self.groups.items() if quota.admits(user)), next(iter(self.groups)))
 
-    def _shape(self, app: str, unit: int, vector: Vector) -> Shape:
-        # Only a master may need nothing: any number of workers would fit.
-        if len(vector) != len(self._accounting.totals) or min(vector) < 0 or (unit != MASTER and not any(vector)):
-            raise UnitRejected(f"{app}: unit {unit} needs a vector of {', '.join(self.dimensions.names)}, not {vector}")
-        return self._accounting.index.shape(vector)
+    def check_access(self, app: str, user: str, group: str) -> None:
+        """Raise AccessDenied unless the quota group exists and admits the user."""
+        if group not in self.groups:
+            raise AccessDenied(f"{app}: there is no quota group {group!r} ({', '.join(self.groups)})")
+        if not self.groups[group].admits(user):
+            raise AccessDenied(f"{app}: user {user!r} may not use quota group {group!r}")
+
+    def report(self, app: str, progress: JobProgress) -> None:
+        """Record a job's task graph and remaining work for the fairness policy. Raises KeyError."""
+        application = self._apps[app]
+        application.progress = progress
+        for party in (application.party, *(unit.party for unit in application.units.values())):
+            party.job, party.known = progress, None
+        self._tree.on_key_decreased(application)
+
+    def remove_app(self, app: str) -> list[Move]:
+        """Remove an ended application and drop its requests; its resources count as used until they are freed."""
+        application = self._apps.get(app)
+        if application is None:
+            return []
+        application.ended = True
+        self._masters.release(application)
+        if MASTER in application.units:
+            self._backfill.allow_larger()
+        for unit in list(application.units.values()):
+            if unit.wanted:
+                unit.want(0)
+                self._tree.settle(unit)
+                self._granting.trim_claims(unit)
+            self._forget_if_done(unit)
+        if not application.units:
+            self._apps.pop(app, None)
+        return self._finish_event(Moves())
 
     def _forget_if_done(self, unit: Unit) -> None:
         """Drop a resource request of an ended application once all its resources are released."""
@@ -665,3 +510,182 @@ class Scheduler:
             self._accounting.index.forget(unit.shape)
             if not app.units:
                 del self._apps[app.name]
+
+    # Machines
+
+    def add_machine(self, machine: int, capacity: Vector) -> list[Move]:
+        """Add a machine or change its capacity, and return the resulting allocation changes."""
+        machine_state = self._accounting.machines[machine]
+        machine_state.up = True
+        self._resize(machine, capacity)
+        return self._finish_event(Moves())
+
+    def remove_machine(self, machine: int) -> list[Move]:
+        """Remove a lost machine; return its lost grants as negative counts, and any resulting new grants."""
+        machine_state = self._accounting.machines[machine]
+        moves = Moves()
+        self._drop_claims(machine)
+        for unit in list(machine_state.units):
+            held = unit.held.get(machine, 0)
+            if held:
+                moves.add(unit, machine, -held, "machine-gone")
+            self._free_exited(unit, machine, held + unit.returning.get(machine, 0))
+            self._tree.on_key_decreased(unit.app)
+        machine_state.up = False
+        self._resize(machine, self.dimensions.zero)
+        return self._finish_event(moves)
+
+    def close(self, machine: int) -> list[Move]:
+        """Cordon a machine: nothing new is granted on it, but existing processes keep running."""
+        self._accounting.machines[machine].closed = True
+        self._drop_claims(machine)
+        self._backfill.invalidate()
+        self._granting.mark_changed(self._accounting.machines[machine])
+        return self._finish_event(Moves())
+
+    def open(self, machine: int) -> list[Move]:
+        """Uncordon a machine, so that its resources can be granted again."""
+        self._accounting.machines[machine].closed = False
+        self._backfill.invalidate()
+        self._granting.mark_changed(self._accounting.machines[machine])
+        return self._finish_event(Moves())
+
+    def is_open(self, machine: int) -> bool:
+        """Whether the index in which requests look for machines offers this one."""
+        return bool(self._accounting.index.open >> machine & 1)
+
+    def take_back(self, app: str, unit: int, machine: int) -> list[Move]:
+        """Revoke an application's grants for ``unit`` on a machine that is being drained."""
+        request = self._apps[app].units[unit]
+        place = self._accounting.machines[machine]
+        moves = Moves()
+        for other, count in self._accounting.forgo(request):
+            moves.add(request, other.index, count, "fairness")
+            self._granting.mark_changed(other)
+        if count := request.held.get(machine, 0):
+            self._accounting.notify(request, place, count)
+            moves.add(request, machine, -count, "drained")
+        return self._finish_event(moves)
+
+    def _resize(self, machine: int, capacity: Vector) -> None:
+        groups: list[Group] = list(self.groups.values())
+        self._accounting.resize(self._accounting.machines[machine], capacity, groups)
+        self._tree.rerank()
+        self._backfill.invalidate()
+        for group in groups:
+            self._granting.on_usage_decreased(group)
+        if any(any(group.firm_claims) for group in groups):
+            self._drop_overbooked_claims()
+        self._granting.mark_changed(self._accounting.machines[machine])
+
+    def _drop_overbooked_claims(self) -> None:
+        """Cancel the firm claims for which a smaller cluster has no quota; they would block their group."""
+        for unit in self._tree.list_waiting():
+            if unit.has_firm_claims and unit.group.is_overbooked(unit.shape):
+                for machine in self._accounting.drop_claims(unit):
+                    self._granting.mark_changed(machine)
+
+    def _drop_claims(self, machine: int) -> None:
+        machine_state = self._accounting.machines[machine]
+        for unit, count in list(machine_state.claims.items()):
+            self._accounting.claim(unit, machine_state, -count)
+
+    # Recovery after a failover
+
+    def adopt(self, app: str, unit: int, machine: int, count: int, vector: Vector) -> None:
+        """Record processes that already run on a machine; never rejected, even for an unknown application."""
+        application = self._apps.get(app)
+        if application is None:
+            application = self._add(app, "", next(iter(self.groups.values())), 0)
+            application.ended = True
+        request = application.units.get(unit)
+        if request is None:
+            request = self._define(application, unit, vector, 0)
+        place = self._accounting.machines[machine]
+        self._accounting.take(request, place, count)
+        self._masters.admit(application)
+        self._backfill.invalidate()
+        if request.is_gang:
+            self._backfill.track(request)
+        request.group.allow_overcommit()
+        place.overcommitted = min(place.free) < 0
+        self._accounting.show(place)
+
+    def hold(self, on: bool) -> list[Move]:
+        """Suspend granting (``on``), or resume it and offer the free resources to all waiting requests."""
+        released = self._granting.held and not on
+        self._granting.held = on
+        moves = Moves()
+        if released:
+            self._admit_masters(moves, serve=False)
+            if not self._backfill.defers:
+                self._granting.serve_all(moves)
+            for machine in self._accounting.machines:
+                if machine.claims:
+                    self._granting.mark_changed(machine)
+        return self._finish_event(moves)
+
+    # Views
+
+    @property
+    def has_waiting(self) -> bool:
+        """Whether a request waits for resources."""
+        return bool(self._tree.queues[ELASTIC].wait_queues or self._tree.queues[GANG].wait_queues)
+
+    def count_unadmitted(self) -> int:
+        """The number of jobs that wait because masters have their maximum share."""
+        return sum(wait_queue.live for wait_queue in self._unadmitted.values())
+
+    def holdings(self, app: str) -> dict[tuple[int, int], int]:
+        """Return an application's grants as (unit, machine) -> count, excluding those being released."""
+        application = self._apps.get(app)
+        units = application.units.values() if application is not None else ()
+        return {(unit.number, machine): count for unit in units for machine, count in unit.held.items()}
+
+    def list_allocations(self, machine: int) -> list[tuple[str, int, Vector, int, int]]:
+        """List a machine's allocations as (application, unit, vector, count granted, count being released)."""
+        return [
+            (unit.app.name, unit.number, unit.shape.vector, unit.held.get(machine, 0), unit.returning.get(machine, 0))
+            for unit in self._accounting.machines[machine].units
+        ]
+
+    def vector_on(self, machine: int, app: str, unit: int) -> Vector:
+        """Return the per-process resources of an application's ``unit``; empty if it is not on ``machine``."""
+        application = self._apps.get(app)
+        request = None if application is None else application.units.get(unit)
+        return request.shape.vector if request is not None and request in self._accounting.machines[machine].units else ()
+
+    def list_waiting(self) -> Iterator[tuple[str, int, int, int]]:
+        """Yield each pending request as (application, unit, count wanted, start of the wait in ns)."""
+        for unit in self._tree.list_waiting():
+            yield unit.app.name, unit.number, unit.wanted, unit.since_ns
+
+    def inspect(self) -> SchedulerView:
+        """A read-only view of the present state, for checkers."""
+        groups = tuple(self.groups.values())
+        return SchedulerView(
+            self._accounting, self._tree, self._apps, groups, self._preempts, self._backfill, self._is_strict
+        )
+
+    def free(self, machine: int) -> Vector:
+        """The grantable resources of a machine."""
+        return self._accounting.index.free(machine)
+
+    def sum_used_on(self, machine: int) -> Vector:
+        """The granted resources of a machine, including those being released."""
+        machine_state = self._accounting.machines[machine]
+        return tuple([whole - free for whole, free in zip(machine_state.capacity, machine_state.free, strict=True)])
+
+    def capacity(self) -> Vector:
+        """The capacity of all machines together."""
+        return tuple(self._accounting.totals)
+
+    def sum_used(self) -> Vector:
+        """Return the total granted resources, including those being released."""
+        return tuple(sum(column) for column in zip(*(group.used for group in self.groups.values()), strict=True))
+
+    def check(self) -> None:
+        """Raises AssertionError when an invariant is broken."""
+        check_accounting(self._accounting, self.groups, self._apps, self._tree)
+        check_reservation(self._accounting, self._backfill, self._granting.held)
+        check_admission(self._masters, self._apps)

@@ -48,8 +48,8 @@ class VictimSearch:
     def __init__(self, unit: Unit, machine: Machine) -> None:
         self._unit = unit
         self._machine = machine
-        self._ending = machine.ending()
-        self._short = machine.missing(unit.shape, self._ending)
+        self._ending = machine.count_ending()
+        self._short = machine.compute_shortfall(unit.shape, self._ending)
         self._over = unit.group.over_maximum(unit.shape)
 
     def suffices(self, victims: Victims) -> bool:
@@ -186,7 +186,7 @@ class VictimSearch:
         if victims and self._machine.gpu_of(unit):
             # Shares of different GPUs do not add up.
             ending = Counter({other: count * self._count_here(other) for other, count in victims.items()})
-            short = self._machine.missing(unit.shape, ending + Counter(self._ending))
+            short = self._machine.compute_shortfall(unit.shape, ending + Counter(self._ending))
         return [dimension for dimension, _ in unit.shape.needs if short[dimension] > 0 or over[dimension] > 0]
 
     def _sum_borrowed(self, victims: Victims) -> dict[Group, list[int]]:

@@ -111,7 +111,7 @@ class ShapeQueue:
             heappush(self.heap, skipped)
         return entry
 
-    def scanned(self, order: Order, places: int) -> Entry | None:
+    def scan_for_first(self, order: Order, places: int) -> Entry | None:
         """Like ``first``, but scan all requests, for heaps whose keys are not kept up to date."""
         fresh = [order.entry(unit) for unit in self.units() if not unit.avoid or places & ~unit.avoid]
         return min(fresh, default=None)
@@ -210,7 +210,7 @@ class WaitQueue:
             entry = queue.head(self._order)
             self._set_rank(queue, entry and entry[:3])
 
-    def usage_decreased(self, unit: Unit) -> None:
+    def on_usage_decreased(self, unit: Unit) -> None:
         """Move a request forward in the queue if its application's fairness key has decreased."""
         queue = self._used[unit.shape]
         if self._order.key(unit.party) < unit.entries[self.node][1]:
@@ -228,7 +228,7 @@ class WaitQueue:
             return self._best_of(self._queues, limit, place, room)
         if len(self._queues) <= self._few:
             return self._in_order(limit, None, place, room)
-        fitting = self._fitting(limit)
+        fitting = self._find_fitting(limit)
         if not fitting:
             return None
         if fitting.bit_count() <= self._few:
@@ -249,7 +249,7 @@ class WaitQueue:
                 continue
             there = place if room is None else room(queue.shape)
             if there:
-                entry = queue.first(self._order, there) if self._exact else queue.scanned(self._order, there)
+                entry = queue.first(self._order, there) if self._exact else queue.scan_for_first(self._order, there)
                 if entry is not None and (best is None or entry < best):
                     best = entry
         return best and best[4]
@@ -283,7 +283,7 @@ class WaitQueue:
             self._set_rank(queue, head_rank)
         return best and best[4]
 
-    def _fitting(self, limit: Sequence[int]) -> int:
+    def _find_fitting(self, limit: Sequence[int]) -> int:
         """Return the bit set of sub-queues whose resource vector fits in ``limit``; some may be empty."""
         if self._needs is None:
             self._needs = [_Needs() for _ in limit]

@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.ports import workers_at
 from feitian_sim.fuxi.service.messages import BUSY, Answered, ReadRequest, Request
-from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decoded
+from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decode_table
 from feitian_sim.fuxi.service.table_file import table_path
 from feitian_sim.kernel import MILLISECOND, Timer
 from feitian_sim.kuafu import CallError, Endpoint
@@ -47,7 +47,7 @@ class _PendingRequest:
     pause_ns: int = 0
     may_have_run: bool = False
 
-    def answered(self, reply: Answered) -> None:
+    def on_reply(self, reply: Answered) -> None:
         """Complete the request with the worker's reply, or retry it if the worker is busy or does not serve the key."""
         client = self.client
         if reply.ok:
@@ -60,7 +60,7 @@ class _PendingRequest:
             self.may_have_run = True
             client.retry(self)
 
-    def failed(self, error: CallError) -> None:
+    def on_error(self, error: CallError) -> None:
         """Handle a failed call: complete the request if it was permanently rejected, otherwise retry it."""
         self.may_have_run |= error.may_have_run
         if error.kind in _REJECTED:
@@ -161,7 +161,7 @@ class ServiceClient:
             message = Request(self._app, row.worker, requested.key, True, requested.body, requested.size_bytes, until_ns)
         else:
             message = ReadRequest(self._app, row.worker, requested.key, requested.body, requested.size_bytes)
-        self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.answered, requested.failed)
+        self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.on_reply, requested.on_error)
 
     def retry(self, requested: _PendingRequest, error: Answered | None = None, *, is_sent: bool = True) -> None:
         """Retry a request after a backoff, or fail it with ``error``. Unless its worker was busy, reload the table."""
@@ -191,11 +191,11 @@ class ServiceClient:
         requested.done(error, requested.tries)
 
     def _recheck(self, requested: _PendingRequest) -> None:
-        timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._waited_too_long, requested)
+        timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._on_wait_expired, requested)
         self._waiting[requested] = self.sim.queued(self._request), timer
         self._read()
 
-    def _waited_too_long(self, requested: _PendingRequest) -> None:
+    def _on_wait_expired(self, requested: _PendingRequest) -> None:
         if self._waiting.pop(requested, None) is not None:
             self._fail(requested, None)
 
@@ -212,9 +212,9 @@ class ServiceClient:
             self._nuwa.open(self._get)
             return
         self.reads += 1
-        self._nuwa.read("get", table_path(self._app), self._got)
+        self._nuwa.read("get", table_path(self._app), self._on_table_read)
 
-    def _got(self, answer: Answer) -> None:
+    def _on_table_read(self, answer: Answer) -> None:
         if not answer.ok:
             # There is no table yet, or the session is over.
             if answer.error == "session-expired":
@@ -222,7 +222,7 @@ class ServiceClient:
             self.owner.call_later(self._config.backoff_max, self._get)
             return
         self._is_reading = False
-        self._routes = Routes(decoded(answer.value).partitions)
+        self._routes = Routes(decode_table(answer.value).partitions)
         waiting, self._waiting = self._waiting, {}
         for requested, (advance, timer) in waiting.items():
             timer.cancel()

@@ -21,7 +21,7 @@ _Gap = tuple[float, str, str]
 _END = "~"
 
 
-def _failed(tables: Tables) -> Measured:
+def _count_failed(tables: Tables) -> Measured:
     submitted = rows(tables.columns("fuxi.app_submitted"), app_kind="service")
     if not submitted or not len(submitted["app"]):
         return None
@@ -29,7 +29,7 @@ def _failed(tables: Tables) -> Measured:
     return float(sum(reason != "stopped" for (reason,) in ended))
 
 
-def wanted_services(tables: Tables) -> dict[str, float]:
+def find_wanted_services(tables: Tables) -> dict[str, float]:
     """Map the name of each service that was not stopped to its submission time.
 
     Submissions that no FuxiMaster has answered are included.
@@ -88,12 +88,12 @@ def _list_isolations(tables: Tables) -> list[_Isolation]:
     return isolations
 
 
-def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
+def _find_isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
     """Return the time from which each (service, partition, token) was isolated and never served again."""
     return {isolation.ownership: isolation.start_s for isolation in _list_isolations(tables) if isolation.is_final}
 
 
-def unserved(tables: Tables, app: str) -> list[float]:
+def list_unserved(tables: Tables, app: str) -> list[float]:
     """Return the outage start time of each key range that is still unserved at the end of the run.
 
     For a partition that was never loaded, the outage starts when the service's master starts.
@@ -106,18 +106,18 @@ def unserved(tables: Tables, app: str) -> list[float]:
     events += [(time_s, 0, (partition, token)) for time_s, partition, token in unloaded]
     # An ownership ends with the first of its events; one that was isolated from its start ends right after it.
     events += [
-        (time_s, 2, (partition, token)) for (of, partition, token), time_s in _isolated(tables).items() if of == app
+        (time_s, 2, (partition, token)) for (of, partition, token), time_s in _find_isolated(tables).items() if of == app
     ]
     there: dict[tuple[int, int], tuple[str, str]] = {}
     gaps: list[_Gap] = []
     for time_s, event, key in sorted(events):
         if event == 1:
             there[key] = spans[key]
-            gaps = _without(gaps, *spans[key])
+            gaps = _subtract_range(gaps, *spans[key])
         elif key in there:
             left = [(time_s, *there.pop(key))]
             for others in there.values():
-                left = _without(left, *others)
+                left = _subtract_range(left, *others)
             gaps += left
     # The first master of a service numbers its partitions from 1 on.
     started = _tuples(tables, _STARTED, "time_s", "partitions", app=app)
@@ -126,18 +126,18 @@ def unserved(tables: Tables, app: str) -> list[float]:
     return [since_s for since_s, _, _ in gaps] + never
 
 
-def _without(gaps: list[_Gap], low: str, high: str) -> list[_Gap]:
+def _subtract_range(gaps: list[_Gap], low: str, high: str) -> list[_Gap]:
     """Subtract the key range from ``low`` to ``high`` from the ranges in ``gaps``."""
     parts = [part for since_s, first, last in gaps
              for part in ((since_s, first, min(last, low)), (since_s, max(first, high), last))]  # fmt: skip
     return [part for part in parts if part[1] < part[2]]
 
 
-def _unowned(tables: Tables) -> Measured:
-    services = wanted_services(tables)
+def _count_unowned(tables: Tables) -> Measured:
+    services = find_wanted_services(tables)
     if not services:
         return None
-    count = float(sum(len(unserved(tables, app)) for app in services))
+    count = float(sum(len(list_unserved(tables, app)) for app in services))
     started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
     without = sum(app not in started for app in services)
     # The number of partitions of a service is unknown until its master has run.
@@ -157,8 +157,8 @@ def list_pauses(tables: Tables) -> list[Pause]:
     started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
     unfinished = [
         Pause(app, start_s, math.inf)
-        for app, submitted_s in wanted_services(tables).items()
-        for start_s in (unserved(tables, app) if app in started else [submitted_s])
+        for app, submitted_s in find_wanted_services(tables).items()
+        for start_s in (list_unserved(tables, app) if app in started else [submitted_s])
     ]
     resumed = [
         Pause(isolation.ownership[0], isolation.start_s, isolation.end_s)
@@ -188,7 +188,7 @@ def _list_ended_pauses(tables: Tables) -> list[Pause]:
     # A partition is dropped later than it is closed: after its last requests, or when a paused worker resumes.
     unloaded = _tuples(tables, _UNLOADED, "time_s", "closed_s", "app", "partition", "token")
     stops = {(app, partition, token): (time_s, closed_s) for time_s, closed_s, app, partition, token in unloaded}
-    stops |= {ownership: (time_s, 0.0) for ownership, time_s in _isolated(tables).items()}
+    stops |= {ownership: (time_s, 0.0) for ownership, time_s in _find_isolated(tables).items()}
     ranges = {(app, partition): span for _, app, partition, _, span in loaded}
     closed = sorted(
         (time_s - closed_s, time_s, closed_s, app, *ranges[app, partition], partition, token)
@@ -246,7 +246,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "fuxi.services_failed_count",
         "",
         "Services that failed, for the reason in fuxi.app_ended; those that a user stopped are left out.",
-        _failed,
+        _count_failed,
         label="failed Fuxi services",
         category="failure",
         better="lower",
@@ -315,7 +315,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Partitions that no worker serves at the end of the run, of services that were not stopped "
         "(fuxi.partition_loaded, _unloaded, fuxi.service_started). A service whose master has never run counts as one "
         "partition, a lower bound.",
-        _unowned,
+        _count_unowned,
         label="partitions unserved at the end",
         category="level",
         better="lower",
@@ -325,8 +325,8 @@ SERVICE_METRICS: tuple[Metric, ...] = (
 
 def find_degraded(tables: Tables) -> Iterator[Diagnostic]:
     """Yield the services, OTS included, that end the run short of workers, or with unserved partitions (FX7L)."""
-    for app in wanted_services(tables):
-        if gaps := unserved(tables, app):
+    for app in find_wanted_services(tables):
+        if gaps := list_unserved(tables, app):
             yield create_degraded(
                 "keys-unserved", f"at the end, service {app} has {counted(len(gaps), 'unserved key range')}", subject=app
             )

@@ -165,7 +165,7 @@ class PartitionAssignment:
         self.size_bytes = table.size_bytes
         return table
 
-    def saved(self) -> tuple[dict[int, None], list[int]]:
+    def on_table_saved(self) -> tuple[dict[int, None], list[int]]:
         """Record that the table write has completed.
 
         Returns the workers whose partitions have changed, and the partitions whose files are no longer needed.

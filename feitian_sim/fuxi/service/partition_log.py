@@ -191,13 +191,13 @@ class PartitionLog:
             count, batch_bytes = count + 1, batch_bytes + size_bytes + _HEAD_BYTES
         self._sent, self._waiting = self._waiting[:count], self._waiting[count:]
         if self._failure is not None:
-            self._ended(self._failure)
+            self._on_append_ended(self._failure)
             return
         assert self._writer is not None, "the partition is open"
         record = _pack([value for value, _, _ in self._sent])
-        self._sent_number = self._writer.append_for(self._owner, batch_bytes, record, self._ended)
+        self._sent_number = self._writer.append_for(self._owner, batch_bytes, record, self._on_append_ended)
 
-    def _ended(self, error: PanguError | None) -> None:
+    def _on_append_ended(self, error: PanguError | None) -> None:
         """Report the outcome of the in-flight record to its callers, then send the next batch."""
         self._failure = error
         for _, _, done in self._sent:

@@ -174,10 +174,10 @@ class PartitionServer:
         else:
             span_ns = 0
         message = Renew(self._app, self._worker, self._machine, self.partitions.report(), span_ns, loads)
-        answered = partial(self._renewed, sent_ns)
+        answered = partial(self._on_lease_renewed, sent_ns)
         self._endpoint.call(self._master, message, self._plan.call_ns, partial(self.owner.run, answered), noop)
 
-    def _renewed(self, sent_ns: int, reply: Renewed) -> None:
+    def _on_lease_renewed(self, sent_ns: int, reply: Renewed) -> None:
         lapsed = not self._in_lease()
         if reply.attempt < self.partitions.attempt:
             # From a master that has a successor.
@@ -234,7 +234,7 @@ class PartitionServer:
                 self._drop(held, reason)
             elif held.state == SERVING:
                 self._close(held, reason)
-        for row in self.partitions.missing(rows):
+        for row in self.partitions.list_missing(rows):
             held = ServedPartition(row, self._sim.now)
             self.partitions.add(held)
             self._waiting.append(held)
@@ -338,15 +338,15 @@ class PartitionServer:
         else:
             self._queue.push(pending, self._sim.now, call.deadline_ns, message.body.__class__)
             if self._free:
-                self._next()
+                self._assign_threads()
 
-    def _next(self) -> None:
+    def _assign_threads(self) -> None:
         """Assign free threads to waiting requests; requests that are already in progress go first."""
         while self._started and self._free:
             duration_ns, then = self._started.popleft()
             self._free -= 1
             self._threads.change(1)
-            self._context.compute(duration_ns, self._resumed, then)
+            self._context.compute(duration_ns, self._on_resumed, then)
         while self._free and (pending := self._queue.pop(self._sim.now)) is not None:
             if pending in pending.held.in_flight:
                 self._start(pending)
@@ -357,7 +357,7 @@ class PartitionServer:
         pending.started_ns = self._sim.now
         self._free -= 1
         self._threads.change(1)
-        self._context.compute(loaded.compute_ns(pending.call.message), self._computed, pending)
+        self._context.compute(loaded.compute_ns(pending.call.message), self._on_computed, pending)
 
     def _shed(self, pending: _Pending, reason: Reason) -> None:
         pending.call.shed()
@@ -366,19 +366,19 @@ class PartitionServer:
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
         """Run ``duration_ns`` of further work for a started request on a request thread, then call ``then``."""
         self._started.append((duration_ns, then))
-        self._next()
+        self._assign_threads()
 
-    def _resumed(self, then: Callable[[], object]) -> None:
+    def _on_resumed(self, then: Callable[[], object]) -> None:
         self._free += 1
         self._threads.change(-1)
-        self._next()
+        self._assign_threads()
         then()
 
-    def _computed(self, pending: _Pending) -> None:
+    def _on_computed(self, pending: _Pending) -> None:
         self._free += 1
         self._threads.change(-1)
         if self._queue.waiting or self._started:
-            self._next()
+            self._assign_threads()
         held = pending.held
         if self._in_lease() and pending in held.in_flight:
             assert held.loaded is not None, "it is served"

@@ -35,8 +35,8 @@ def encode_pins(pins: Pins) -> bytes:
 def watch_pins(client: NuwaClient, path: str, on_pins: Callable[[Pins], object]) -> None:
     """Call ``on_pins`` with the current pins and after each change, until the client's session ends."""
 
-    def answered(answer: Answer) -> None:
+    def on_answer(answer: Answer) -> None:
         if answer.ok:
             on_pins(json.loads(answer.value))
 
-    client.read("get", path, answered, watch=lambda _: watch_pins(client, path, on_pins))
+    client.read("get", path, on_answer, watch=lambda _: watch_pins(client, path, on_pins))

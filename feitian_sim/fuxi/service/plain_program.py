@@ -114,10 +114,10 @@ class PlainPartition:
             answer(Answered(True, self._counts.get(key, 0)))
             return
         count = self._started[key] = self._started.get(key, 0) + 1
-        written = partial(self._written, key, count, answer)
+        written = partial(self._on_written, key, count, answer)
         self._log.append(msgpack.packb((key, count)), request.wire_bytes, written)
 
-    def _written(self, key: bytes, count: int, answer: Callable[[Answered], object], error: PanguError | None) -> None:
+    def _on_written(self, key: bytes, count: int, answer: Callable[[Answered], object], error: PanguError | None) -> None:
         if error is not None:
             self._context.give_up(reason_of(error))
             return

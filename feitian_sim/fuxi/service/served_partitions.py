@@ -86,7 +86,7 @@ class ServedPartitions:
         held.requested += 1
         self._updates[held] = None
 
-    def missing(self, rows: Iterable[Row]) -> list[Row]:
+    def list_missing(self, rows: Iterable[Row]) -> list[Row]:
         """Return the ``rows`` that this worker has yet to load, except those it dropped under the same token."""
         wanted = {(row.partition, row.token): row for row in rows}
         self._lost = {key: None for key in self._lost if key in wanted}

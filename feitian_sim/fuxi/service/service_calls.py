@@ -34,10 +34,10 @@ class ServiceCalls(MachineCalls):
         host = self._host
         message = Hold(self._app, order.worker, self._attempt, order.number, host.endpoint.address, order.rows)
 
-        def not_received(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             host.owner.call_later(host.config.retry, failed)
 
-        host.endpoint.call(workers_at(order.machine), message, host.config.call, received, not_received)
+        host.endpoint.call(workers_at(order.machine), message, host.config.call, received, on_error)
 
     def query_split_key(self, row: Partition, received: Callable[[Middle], object]) -> None:
         """Query a partition's owner for a split key. If unanswered, it is retried while the partition stays hot."""

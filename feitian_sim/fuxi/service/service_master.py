@@ -151,23 +151,23 @@ class ServiceMaster:
 
     def granted(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Handle a grant of resources for ``count`` workers of a role on a machine."""
-        self.pool.granted(role, machine, count)
+        self.pool.on_granted(role, machine, count)
         self._settle(now_ns)
 
     def taken_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Handle ``count`` revoked grants by draining and stopping the workers with the fewest partitions."""
         count = self.pool.deduct_enforced(machine, role, count)
-        for worker in self._least_busy(role, machine, count):
+        for worker in self._choose_least_busy(role, machine, count):
             worker.draining = worker.revoked = True
         self._settle(now_ns)
 
     def reclaim_requested(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Drain workers as :meth:`taken_back` does, but without a deadline. A started drain is never cancelled."""
-        for worker in self._least_busy(role, machine, max(0, count)):
+        for worker in self._choose_least_busy(role, machine, max(0, count)):
             worker.draining = True
         self._settle(now_ns)
 
-    def _least_busy(self, role: int, machine: str, count: int) -> list[Worker]:
+    def _choose_least_busy(self, role: int, machine: str, count: int) -> list[Worker]:
         counts = self.assignment.counts()
         there = sorted(self.pool.on(machine, role), key=lambda worker: (counts.get(worker.number, 0), -worker.number))
         return there[:count]
@@ -304,18 +304,18 @@ class ServiceMaster:
             worker.serves = worker.dirty = True
         if worker.is_behind:
             worker.dirty = True
-        self._loads(message)
-        self.partitions_reported(worker.number, message.holds, now_ns)
+        self._record_loads(message)
+        self.on_partitions_reported(worker.number, message.holds, now_ns)
         return Renewed(self.assignment.attempt, worker.sent, self._config.lease)
 
-    def _loads(self, message: Renew) -> None:
+    def _record_loads(self, message: Renew) -> None:
         """Note the request rates and sizes of the worker's partitions; those without a report have not changed."""
         self._is_stable = self._is_stable and not message.loads
         for load in message.loads:
             self.rates[load.partition] = load.requests * SECOND / message.span_ns
             self._sizes[load.partition] = load.size_bytes
 
-    def partitions_reported(self, number: int, holds: Holds, now_ns: int) -> None:
+    def on_partitions_reported(self, number: int, holds: Holds, now_ns: int) -> None:
         """Process a worker's partition report, and reassign the partitions that it has released."""
         worker = self.pool.workers.get(number)
         if worker is None:
@@ -361,7 +361,7 @@ class ServiceMaster:
 
     # Partitions
 
-    def _candidates(self, now_ns: int) -> list[Worker]:
+    def _list_candidates(self, now_ns: int) -> list[Worker]:
         return [
             worker
             for worker in self.pool.workers.values()
@@ -372,7 +372,7 @@ class ServiceMaster:
         """Assign a released partition to its move target, or mark it as unowned if no target is available."""
         row = self.assignment.rows[partition]
         target = self.pool.workers.get(self.assignment.leaving.get(partition, NO_WORKER))
-        if target is not None and target in self._candidates(now_ns):
+        if target is not None and target in self._list_candidates(now_ns):
             self._assign(row, target, now_ns, reason)
         else:
             self.assignment.release(partition)
@@ -387,7 +387,7 @@ class ServiceMaster:
         partitions."""
         if self._gathered and not self.assignment.free:
             return
-        candidates = self._candidates(now_ns)
+        candidates = self._list_candidates(now_ns)
         if not self._gathered:
             wanted = self._roles[self._serving].instances
             self._gathered = len(candidates) >= wanted or now_ns >= self._gather_ns
@@ -427,7 +427,7 @@ class ServiceMaster:
             if not rows and not any(row.worker == worker.number for row in self.assignment.durable.values()):
                 self.pool.stop(worker)
                 continue
-            candidates = self._candidates(now_ns)
+            candidates = self._list_candidates(now_ns)
             counts = self.assignment.counts()
             for row in rows:
                 if candidates and self.assignment.is_settled(row.number):
@@ -477,7 +477,7 @@ class ServiceMaster:
         for until in (self._settling, self._whole):
             for number in [number for number, until_ns in until.items() if until_ns <= now_ns]:
                 del until[number]
-        candidates = {candidate.number: candidate for candidate in self._candidates(now_ns)}
+        candidates = {candidate.number: candidate for candidate in self._list_candidates(now_ns)}
         load = dict.fromkeys(candidates, 0.0)
         counts = self.assignment.counts()
         partitions = []
@@ -519,7 +519,7 @@ class ServiceMaster:
             self._whole[row.number] = now_ns + self._config.settle
         elif row == self.assignment.rows.get(row.number) and self._is_quiet(row.number):
             first, second = self.assignment.split(row.number, middle)
-            self._follow((row.number,), (first.number, second.number), now_ns)
+            self._divide_load((row.number,), (first.number, second.number), now_ns)
             self.pool.effects.splits.append(WasSplit(row, middle, first.number, second.number))
             self._settle(now_ns)
 
@@ -529,10 +529,10 @@ class ServiceMaster:
         low, high = self.assignment.rows[first], self.assignment.rows[second]
         if low.high == high.low and low.worker == high.worker and not low.parents and not high.parents:
             merged = self.assignment.merge(first, second).number
-            self._follow((first, second), (merged,), now_ns)
+            self._divide_load((first, second), (merged,), now_ns)
             self.pool.effects.merges.append(WasMerged(first, second, merged))
 
-    def _follow(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
+    def _divide_load(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
         """Divide the parents' request rates and sizes evenly among the children, and start the children's cooldown."""
         rate = plain_sum([self.rates.pop(parent, 0.0) for parent in parents])
         size_bytes = sum([self._sizes.pop(parent, 0) for parent in parents])
@@ -542,10 +542,10 @@ class ServiceMaster:
 
     # The table
 
-    def saved(self, now_ns: int) -> None:
+    def on_table_saved(self, now_ns: int) -> None:
         """The table is durable: notify the workers whose rows have changed."""
         self._is_stable = False
-        changed, unneeded = self.assignment.saved()
+        changed, unneeded = self.assignment.on_table_saved()
         self.pool.effects.unneeded += unneeded
         for number in changed:
             worker = self.pool.workers.get(number)

@@ -66,7 +66,7 @@ class ServiceServer(AppMasterServer):
             retry_ns=host.config.retry,
         )
         host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
-        self._clock.on_change(self._owner, self._clock_changed)
+        self._clock.on_change(self._owner, self._on_clock_changed)
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
 
     def _step_down(self) -> None:
@@ -93,23 +93,23 @@ class ServiceServer(AppMasterServer):
 
     def start(self) -> None:
         """Wait for the service's lock; registration with the FuxiMaster is already in progress."""
-        self._file.acquire(self._locked)
+        self._file.acquire(self._on_lock_acquired)
 
-    def _locked(self) -> None:
+    def _on_lock_acquired(self) -> None:
         for role, path in self._pins_paths.items():
             watch_pins(self._nuwa, path, partial(self._on_pins, role))
         if self._service.partitions is None:
             self._has_table = True
             self._advance()
         else:
-            self._file.read(self._found)
+            self._file.read(self._on_table_read)
 
     def _on_pins(self, role: int, pins: Pins) -> None:
         self._pins[role] = pins
         self.update_core("pin", role, pins)
         self._advance()
 
-    def _found(self, table: Table | None) -> None:
+    def _on_table_read(self, table: Table | None) -> None:
         of = self._service.partitions
         assert of is not None, "only a service with partitions has a table"
         if table is None:
@@ -120,9 +120,9 @@ class ServiceServer(AppMasterServer):
             return
         else:
             claimed = Table(self._attempt, table.number + 1, table.last, table.token, table.partitions)
-        self._file.write(claimed, partial(self._claimed, claimed))
+        self._file.write(claimed, partial(self._on_table_claimed, claimed))
 
-    def _claimed(self, table: Table) -> None:
+    def _on_table_claimed(self, table: Table) -> None:
         self._table, self._has_table = table, True
         self._emit_table(table)
         self._advance()
@@ -169,9 +169,9 @@ class ServiceServer(AppMasterServer):
                     # The command is idempotent. A Tubo that lost it starts the workers now.
                     self.calls.start(machine, self._spec(role), starting)
             known = [worker.number for worker in there if worker.ready]
-            self.calls.query(machine, partial(self._reconciled, machine, known))
+            self.calls.query(machine, partial(self._on_workers_listed, machine, known))
 
-    def _reconciled(self, machine: str, known: list[int], reply: WorkerList) -> None:
+    def _on_workers_listed(self, machine: str, known: list[int], reply: WorkerList) -> None:
         """Reconcile with a machine's worker list: remove ready workers that the machine no longer runs."""
         there = {state.worker for state in reply.workers}
         self.update_core("workers_gone", machine, [number for number in known if number not in there], "vanished")
@@ -199,8 +199,8 @@ class ServiceServer(AppMasterServer):
             call.reply(answer)
         self._act()
 
-    def _received(self, order: HoldCommand, holds: Holds) -> None:
-        self.update_core("partitions_reported", order.worker, holds)
+    def _on_partitions_reported(self, order: HoldCommand, holds: Holds) -> None:
+        self.update_core("on_partitions_reported", order.worker, holds)
 
     # Decisions of the core
 
@@ -217,7 +217,7 @@ class ServiceServer(AppMasterServer):
         self._return_units(effects)
         for role, delta in effects.wants:
             wanted = self._roles[role]
-            racks = self._emptiest_racks(role, delta) if wanted.spread else ()
+            racks = self._prefer_emptiest_racks(role, delta) if wanted.spread else ()
             avoid = self._list_avoided(core.pool.accepted[role]) if role in self._pins else None
             if core.pool.blacklist is not None:
                 avoid = tuple(dict.fromkeys((*(avoid or ()), *core.pool.blacklist)))
@@ -242,7 +242,7 @@ class ServiceServer(AppMasterServer):
         machines = self._host.datacenter.machines if accepted else ()
         return tuple(machine.name for machine in machines if machine.name not in accepted)
 
-    def _emptiest_racks(self, role: int, count: int) -> list[Preference]:
+    def _prefer_emptiest_racks(self, role: int, count: int) -> list[Preference]:
         """Return rack preferences for ``count`` new workers that spread a role over the zones, then the racks."""
         assert self.core is not None, "only a core decides"
         datacenter = self._host.datacenter
@@ -272,14 +272,14 @@ class ServiceServer(AppMasterServer):
         for order in effects.holds:
             again = partial(self.update_core, "hold_again", order.worker, order.number)
             if self._file.is_certain:
-                self.calls.hold(order, partial(self._received, order), again)
+                self.calls.hold(order, partial(self._on_partitions_reported, order), again)
             else:
                 # The master may be cut off for a moment only; otherwise its process ends.
                 self._owner.call_later(self._host.config.retry, again)
         for row in effects.middles:
-            self.calls.query_split_key(row, partial(self._middle, row))
+            self.calls.query_split_key(row, partial(self._on_split_key, row))
 
-    def _middle(self, row: Partition, middle: Middle) -> None:
+    def _on_split_key(self, row: Partition, middle: Middle) -> None:
         self.update_core("split", row, middle.key)
 
     def _spec(self, role: int) -> WorkerSpec:
@@ -297,12 +297,12 @@ class ServiceServer(AppMasterServer):
         core = self.core
         assert core is not None, "there is nothing to write"
         table = core.assignment.start_save()
-        self._file.write(table, partial(self._saved, table))
+        self._file.write(table, partial(self._on_table_saved, table))
 
-    def _saved(self, table: Table) -> None:
+    def _on_table_saved(self, table: Table) -> None:
         self._is_saving = False
         self._emit_table(table)
-        self.update_core("saved")
+        self.update_core("on_table_saved")
 
     def _emit_table(self, table: Table) -> None:
         if self._sim.facts.wants(TableWritten):
@@ -314,7 +314,7 @@ class ServiceServer(AppMasterServer):
 
     # Time
 
-    def _clock_changed(self) -> None:
+    def _on_clock_changed(self) -> None:
         if self.core is not None:
             self._check_ns = -1
             self._wake_at(self.core.next_check_ns())

@@ -54,7 +54,7 @@ class Table:
     token: int
     partitions: tuple[Partition, ...]
 
-    def encoded(self) -> bytes:
+    def encode(self) -> bytes:
         """The table as bytes; keys are hexadecimal."""
         rows = [
             [
@@ -77,7 +77,7 @@ class Table:
         return sum([_ROW_BYTES + 2 * (len(partition.low) + len(partition.high)) for partition in self.partitions])
 
 
-def decoded(data: bytes) -> Table:
+def decode_table(data: bytes) -> Table:
     """Decode a partition table from bytes."""
     (attempt, number, last, token), rows = json.loads(data)
     partitions = tuple(

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from feitian_sim.fuxi.service.table import Table, decoded
+from feitian_sim.fuxi.service.table import Table, decode_table
 from feitian_sim.kernel import Owner, Simulation, noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.lock import Lock
@@ -75,7 +75,9 @@ class TableFile:
         self._replaced = replaced
         self._retry_ns = retry_ns
         self._folders = ("/fuxi/", FOLDER, f"{FOLDER}{app}/", lock_folder(app))
-        self._lock = Lock(sim, owner, client, lock_folder(app), self._held, replaced, value=str(attempt).encode())
+        self._lock = Lock(
+            sim, owner, client, lock_folder(app), self._on_lock_acquired, replaced, value=str(attempt).encode()
+        )
         self._then: Callable[[], object] = replaced
         self._file = VersionedFile(client, table_path(app))
         client.on_session_end.append(replaced)
@@ -96,7 +98,7 @@ class TableFile:
         else:
             self._client.create(self._folders[number], b"", lambda _: self._make_folder(number + 1))
 
-    def _held(self, _: int) -> None:
+    def _on_lock_acquired(self, _: int) -> None:
         self._record_holder()
         self._watch_successors()
         self._then()
@@ -105,11 +107,11 @@ class TableFile:
         path = lock_folder(self._app) + _LAST_HOLDER
         value = str(self._attempt).encode()
 
-        def created(answer: Answer) -> None:
+        def on_created(answer: Answer) -> None:
             if answer.error == "exists":
                 self._client.put(path, value, noop)
 
-        self._client.create(path, value, created)
+        self._client.create(path, value, on_created)
 
     def _watch_successors(self, _: Fired | None = None) -> None:
         self._client.read("values", lock_folder(self._app), self._check_successors, watch=self._watch_successors)
@@ -121,16 +123,16 @@ class TableFile:
     def read(self, then: Callable[[Table | None], object]) -> None:
         """Read the table, then pass it to ``then``; None: there is none yet."""
 
-        def answered(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             if answer.ok:
-                then(decoded(answer.value))
+                then(decode_table(answer.value))
             elif answer.error == "no-node":
                 then(None)
             else:
                 self._owner.call_later(self._retry_ns, self.read, then)
 
-        self._file.read(answered)
+        self._file.read(on_answer)
 
     def write(self, table: Table, then: Callable[[], object]) -> None:
         """Write the table to Nuwa, then call ``then``; call ``replaced`` instead if another master has written it."""
-        self._file.write(table.encoded(), lambda answer: then() if answer.ok else self._replaced())
+        self._file.write(table.encode(), lambda answer: then() if answer.ok else self._replaced())

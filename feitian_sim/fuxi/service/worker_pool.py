@@ -152,7 +152,7 @@ class WorkerPool:
             if worker.machine == machine and worker.role == role and not worker.draining
         ]
 
-    def staying(self, role: int) -> int:
+    def count_staying(self, role: int) -> int:
         """Return the number of workers of a role, excluding draining workers."""
         return sum(worker.role == role and not worker.draining for worker in self.workers.values())
 
@@ -180,14 +180,14 @@ class WorkerPool:
             self.add(role, machine, self._last)
             self.effects.starts.setdefault((machine, role), []).append(self._last)
 
-    def granted(self, role: int, machine: str, count: int) -> None:
+    def on_granted(self, role: int, machine: str, count: int) -> None:
         """Start missing workers on newly granted resources, and give back the surplus."""
         if self._enforced[machine, role] and not self.on(machine, role):
             # Those kills concern earlier grants.
             del self._enforced[machine, role]
         self._requested[role] = max(0, self._requested[role] - count)
         vacancies = self._count_vacancies(role)
-        anywhere = max(0, self._instances[role] - self.staying(role) - vacancies.total())
+        anywhere = max(0, self._instances[role] - self.count_staying(role) - vacancies.total())
         used = min(count, vacancies[machine] + anywhere)
         self.start(role, machine, used)
         if count > used:
@@ -219,14 +219,14 @@ class WorkerPool:
     def want(self) -> None:
         """Adjust each role's resource request to its number of missing workers, and drain surplus workers."""
         for role, instances in enumerate(self._instances):
-            surplus = self.staying(role) - instances
+            surplus = self.count_staying(role) - instances
             if surplus > 0:
                 # Workers of an earlier attempt that were found late stay; those with the highest numbers end.
                 for worker in reversed(self._list_unpinned(role)[-surplus:]):
                     worker.draining = True
             # A role has one request. It accepts any machine until only pinned workers are missing.
             vacancies = self._count_vacancies(role)
-            anywhere = max(0, instances - self.staying(role) - vacancies.total())
+            anywhere = max(0, instances - self.count_staying(role) - vacancies.total())
             accepted = () if anywhere else tuple(vacancies)
             delta = (anywhere or vacancies.total()) - self._requested[role]
             if delta or accepted != self.accepted[role]:

@@ -22,7 +22,7 @@ class Deadlines:
         # Processes that use too much memory, and when that is noticed.
         self._over: list[tuple[int, WorkerProcess]] = []
 
-    def at(self, time_ns: int) -> None:
+    def add(self, time_ns: int) -> None:
         """Register a deadline, moving the next check earlier if necessary."""
         if self.time_ns is None or time_ns < self.time_ns:
             self.time_ns = time_ns
@@ -32,7 +32,7 @@ class Deadlines:
         if self.overuses(worker):
             due_ns = self.next_check_ns(now_ns)
             self._over.append((due_ns, worker))
-            self.at(due_ns)
+            self.add(due_ns)
 
     def overuses(self, worker: WorkerProcess) -> bool:
         """Whether a worker exceeds its memory limit."""
@@ -43,31 +43,31 @@ class Deadlines:
         every_ns = self._config.watch_every
         return (now_ns // every_ns + 1) * every_ns
 
-    def found(self, now_ns: int) -> list[WorkerProcess]:
+    def take_detected(self, now_ns: int) -> list[WorkerProcess]:
         """Remove and return the workers whose excess memory use is due to be detected by ``now_ns``."""
         found = [worker for due_ns, worker in self._over if due_ns <= now_ns]
         self._over = [entry for entry in self._over if entry[0] > now_ns]
         return found
 
-    def of_unit(self, unit: LocalUnit) -> None:
+    def add_unit(self, unit: LocalUnit) -> None:
         """Register an allocation's deadlines for revocations, waiting start requests and unused grants."""
         timeout_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:
             if due_ns > self._checked_ns:
-                self.at(due_ns)
+                self.add(due_ns)
                 break
         if unit.waiting:
-            self.at(unit.waiting[0].requested_ns + timeout_ns)
+            self.add(unit.waiting[0].requested_ns + timeout_ns)
         if unit.unused_ns >= 0:
-            self.at(unit.unused_ns + timeout_ns)
+            self.add(unit.unused_ns + timeout_ns)
 
-    def checked(self, table: ProcessTable, now_ns: int) -> None:
+    def mark_checked(self, table: ProcessTable, now_ns: int) -> None:
         """Mark all deadlines up to ``now_ns`` as handled, and compute the next deadline."""
         self._checked_ns = now_ns
         self.time_ns = None
         for due_ns, _ in self._over:
-            self.at(due_ns)
+            self.add(due_ns)
         for app in table.live:
             table.rest(app)
             for unit in app.units.values():
-                self.of_unit(unit)
+                self.add_unit(unit)

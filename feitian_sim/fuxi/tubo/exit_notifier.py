@@ -48,10 +48,10 @@ class ExitNotifier:
     def _call(self, app: LocalApp, message: WorkersGone, ends: list[_End]) -> None:
         self._reports = number = self._reports + 1
 
-        def answered(_: object) -> None:
+        def on_reply(_: object) -> None:
             del self._in_flight[number]
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             del self._in_flight[number]
             app.gone += ends
             self._endpoint.sim.trace(ExitUnreported, self._machine, app.name, "application")
@@ -59,4 +59,4 @@ class ExitNotifier:
 
         if app.address:
             self._in_flight[number] = app, ends
-            self._endpoint.call(app.address, message, self._call_ns, answered, failed)
+            self._endpoint.call(app.address, message, self._call_ns, on_reply, on_error)

@@ -22,7 +22,7 @@ class LaunchHistory:
     def __init__(self) -> None:
         self._last: deque[bool] = deque(maxlen=_REMEMBERED)
 
-    def ended(self, ok: bool) -> None:
+    def record(self, ok: bool) -> None:
         """Add the outcome of one launch."""
         self._last.append(ok)
 

@@ -75,11 +75,11 @@ class Launcher:
             self._owner.call_later(self._config.tubo.launch_timeout, self._fail, process)
             return
         if isinstance(process, WorkerProcess):
-            self._packages.fetch(process.spec.package, partial(self._fetched, process))
+            self._packages.fetch(process.spec.package, partial(self._on_package_fetched, process))
         else:
-            self._fetched(process, "")
+            self._on_package_fetched(process, "")
 
-    def _fetched(self, process: Process, rejection_reason: Reason) -> None:
+    def _on_package_fetched(self, process: Process, rejection_reason: Reason) -> None:
         if process.state != STARTING:
             return
         if rejection_reason:
@@ -91,9 +91,9 @@ class Launcher:
                 self._emit_used(process)
             tubo = self._config.tubo
             takes = tubo.thread_start if process.spec.threaded else tubo.process_start
-            taken_ns = self._drawn(takes, "fuxi.worker_start", process)
+            taken_ns = self._draw_duration_ns(takes, "fuxi.worker_start", process)
         else:
-            taken_ns = self._drawn(self._config.application_master.start, "fuxi.master_start", process)
+            taken_ns = self._draw_duration_ns(self._config.application_master.start, "fuxi.master_start", process)
         self._machine.cpu.delay(taken_ns, None, self._owner.run, self._up, process)
 
     def _fail(self, process: Process, reason: str = "launch-failed") -> None:
@@ -108,16 +108,16 @@ class Launcher:
 
     def kill(self, process: Process) -> None:
         """End a process: its resources are free when it is gone."""
-        taken_ns = self._drawn(self._config.tubo.kill, "fuxi.kill", process)
-        self._owner.call_later(taken_ns, self._killed, process)
+        taken_ns = self._draw_duration_ns(self._config.tubo.kill, "fuxi.kill", process)
+        self._owner.call_later(taken_ns, self._finish_kill, process)
 
-    def _killed(self, process: Process) -> None:
+    def _finish_kill(self, process: Process) -> None:
         assert process.owner is not None, process
         process.owner.kill()
         self.emit_ended(process, process.reason)
         self._gone(process)
 
-    def _drawn(self, distribution: Distribution, what: str, process: Process) -> int:
+    def _draw_duration_ns(self, distribution: Distribution, what: str, process: Process) -> int:
         return draw_process_ns(self._sim, distribution, what, process.app.name, process.number)
 
     def _emit_used(self, process: WorkerProcess) -> None:

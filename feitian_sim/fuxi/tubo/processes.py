@@ -71,31 +71,31 @@ class Processes:
                 unit.unused_ns = now_ns
         else:
             unit.unused_ns = -1
-        self.due.of_unit(unit)
+        self.due.add_unit(unit)
 
-    def up(self, process: Process, now_ns: int) -> list[Effect]:
+    def on_process_up(self, process: Process, now_ns: int) -> list[Effect]:
         """Mark a starting process as running, and return the resulting effects."""
         if process.state != STARTING:
             return []
         process.state = RUNNING
         process.ready_ns = now_ns
-        self._launches.ended(True)
+        self._launches.record(True)
         if isinstance(process, LocalMaster):
-            self.updates.master_started(process)
+            self.updates.queue_master_started(process)
         else:
             assert isinstance(process, WorkerProcess), process
             self.due.watch(process, now_ns)
         return self._take()
 
-    def failed(self, process: Process, reason: str = "launch-failed") -> list[Effect]:
+    def on_launch_failed(self, process: Process, reason: str = "launch-failed") -> list[Effect]:
         """Handle a failed launch. A missing package does not lower the machine's health score."""
         if process.state == STARTING:
             if reason == "launch-failed":
-                self._launches.ended(False)
+                self._launches.record(False)
             self._release(process, reason)
         return self._take()
 
-    def died(self, process: Process) -> list[Effect]:
+    def on_process_died(self, process: Process) -> list[Effect]:
         """Release the resources of a process that has crashed."""
         self._release(process, "crashed")
         return self._take()
@@ -105,7 +105,7 @@ class Processes:
         self._end_process(master, UNRESPONSIVE)
         return self._take()
 
-    def gone(self, process: Process) -> list[Effect]:
+    def on_process_gone(self, process: Process) -> list[Effect]:
         """Release the resources of a killed process that has now exited."""
         if process.state == ENDING:
             self._release(process, process.reason)
@@ -116,7 +116,7 @@ class Processes:
             process.unit.waiting.remove(process)
             self._drop(process)
             if process.unit.number == 0:
-                self.updates.master_ended(process, reason)
+                self.updates.queue_master_ended(process, reason)
         elif process.state in (STARTING, RUNNING):
             process.state = ENDING
             process.unit.add_ending(1)
@@ -125,11 +125,11 @@ class Processes:
         elif process.state == ENDING and reason == "ended":
             process.reason = reason
 
-    def _not_allowed(self, process: Process) -> None:
+    def _drop_unallowed(self, process: Process) -> None:
         """Drop a process whose resource grant never arrived, and notify the master that requested it."""
         self._drop(process)
         if process.unit.number == 0:
-            self.updates.master_ended(process, "not-allowed")
+            self.updates.queue_master_ended(process, "not-allowed")
         else:
             self._report(process, "not-allowed")
 
@@ -150,9 +150,9 @@ class Processes:
         unit = process.unit
         self._drop(process)
         unit.release()
-        self.updates.freed(unit, 1, _FREED.get(reason, "stopped"))
+        self.updates.queue_freed(unit, 1, _FREED.get(reason, "stopped"))
         if unit.number == 0:
-            self.updates.master_ended(process, reason)
+            self.updates.queue_master_ended(process, reason)
         elif reason in _FREED:
             self._report(process, reason)
         self.table.forget_if_done(process.app)
@@ -162,7 +162,7 @@ class Processes:
         """Return ``count`` unused resource grants to the FuxiMaster."""
         if count:
             unit.allowed -= count
-            self.updates.freed(unit, count, "not-started")
+            self.updates.queue_freed(unit, count, "not-started")
             if not unit.unused:
                 unit.unused_ns = -1
 
@@ -176,14 +176,14 @@ class Processes:
 
     def wake(self, now_ns: int) -> list[Effect]:
         """Kill processes that were revoked or exceed their memory; time out stale requests and grants."""
-        for worker in self.due.found(now_ns):
+        for worker in self.due.take_detected(now_ns):
             if worker.state == RUNNING:
                 self._end_process(worker, "memory")
         for app in self.table.live:
             for unit in app.units.values():
                 self._enforce(unit, now_ns)
                 self._time_out(unit, now_ns)
-        self.due.checked(self.table, now_ns)
+        self.due.mark_checked(self.table, now_ns)
         return self._take()
 
     def _enforce(self, unit: LocalUnit, now_ns: int) -> None:
@@ -209,7 +209,7 @@ class Processes:
     def _time_out(self, unit: LocalUnit, now_ns: int) -> None:
         before_ns = now_ns - self._config.allocation_timeout
         while unit.waiting and unit.waiting[0].requested_ns <= before_ns:
-            self._not_allowed(unit.waiting.popleft())
+            self._drop_unallowed(unit.waiting.popleft())
         if 0 <= unit.unused_ns <= before_ns:
             count = unit.unused
             self._return_unused(unit, count)

@@ -96,12 +96,12 @@ class TuboServer:
             table=self.table,
             packages=self._packages,
             config=config,
-            up=self._up,
-            failed=self._failed,
-            gone=self._gone,
+            up=self._on_process_up,
+            failed=self._on_launch_failed,
+            gone=self._on_process_gone,
         )
         self._exit_notifier = ExitNotifier(process.endpoint, machine.name, config.call, config.retry)
-        self.table.watcher = self._died
+        self.table.watcher = self._on_process_died
         machine.on_disks = partial(process.later, 0, self._check_health)
         process.owner.on_death(self._stop_watching)
         assert self.heartbeats is not None, "its heartbeats were not set"
@@ -114,7 +114,7 @@ class TuboServer:
         self._adopt()
         epoch = parts.leader.epoch()
         if epoch and not self._sim.now:
-            self.core.welcome(Welcome(epoch, ()), 0)
+            self.core.on_welcome(Welcome(epoch, ()), 0)
         self._registration.start()
 
     def _stop_watching(self) -> None:
@@ -148,7 +148,7 @@ class TuboServer:
         unreaped, self.table.unreaped = self.table.unreaped, []
         for process in unreaped:
             self._sim.trace(ExitUnreported, self.machine.name, process.app.name, "tubo")
-            self._died(process)
+            self._on_process_died(process)
         for app in self.table.apps.values():
             if app.gone:
                 self._notifying[app.name] = app
@@ -176,13 +176,13 @@ class TuboServer:
         The Hello in flight does not include the command, so the reply to that Hello would undo it.
         """
 
-        def ordered(call: IncomingCall) -> None:
+        def on_command(call: IncomingCall) -> None:
             if self._registration.known_to:
                 order(call)
             else:
                 call.fail("this Tubo says Hello just now")
 
-        return ordered
+        return on_command
 
     def _allow(self, call: IncomingCall) -> None:
         answer, effects = self.core.allow(call.message, self._sim.now)
@@ -194,7 +194,7 @@ class TuboServer:
     def _order(
         self, decide: Callable[[Tubo, Any, int], tuple[Ack | str, list[Effect]]]
     ) -> Callable[[IncomingCall], None]:
-        def ordered(call: IncomingCall) -> None:
+        def on_command(call: IncomingCall) -> None:
             answer, effects = decide(self.core, call.message, self._sim.now)
             if isinstance(answer, str):
                 call.fail(answer)
@@ -204,7 +204,7 @@ class TuboServer:
                     self._emit_command(call.message)
             self._run(effects)
 
-        return ordered
+        return on_command
 
     def _emit_command(self, order: object) -> None:
         if isinstance(order, (StartWorkers, StopWorkers)):
@@ -243,9 +243,9 @@ class TuboServer:
             if self._wake is not None:
                 self._wake.cancel()
             self._wakes_ns = due_ns
-            self._wake = self.process.later(max(0, due_ns - self._sim.now), self._woken)
+            self._wake = self.process.later(max(0, due_ns - self._sim.now), self._on_wake_timer)
 
-    def _woken(self) -> None:
+    def _on_wake_timer(self) -> None:
         self._wake = None
         self._run(self.core.wake(self._sim.now))
         if self._sim.facts.wants(AccountingAudited):
@@ -253,13 +253,13 @@ class TuboServer:
 
     # Processes
 
-    def _up(self, process: Process) -> None:
+    def _on_process_up(self, process: Process) -> None:
         if process.state != STARTING:
             return
         if isinstance(process, LocalMaster):
             self._master_launcher.start(process)
             self._probe_master(process)
-        self._run(self.core.up(process, self._sim.now))
+        self._run(self.core.on_process_up(process, self._sim.now))
         if isinstance(process, WorkerProcess):
             if self._sim.facts.wants(WorkerReady):
                 self._emit_ready(process)
@@ -301,16 +301,16 @@ class TuboServer:
             name = (self.machine.name, process.app.name, process.unit.number, process.number)
             self._sim.emit(MemoryOverused(*name, self.core.due.next_check_ns(self._sim.now)))
 
-    def _failed(self, process: Process, reason: str) -> None:
-        self._run(self.core.failed(process, reason))
+    def _on_launch_failed(self, process: Process, reason: str) -> None:
+        self._run(self.core.on_launch_failed(process, reason))
         self._check_health()
 
-    def _gone(self, process: Process) -> None:
-        self._run(self.core.gone(process))
+    def _on_process_gone(self, process: Process) -> None:
+        self._run(self.core.on_process_gone(process))
 
-    def _died(self, process: Process) -> None:
+    def _on_process_died(self, process: Process) -> None:
         self._launcher.emit_ended(process, "crashed")
-        self._run(self.core.died(process))
+        self._run(self.core.on_process_died(process))
 
     # Registration and heartbeats
 
@@ -328,7 +328,7 @@ class TuboServer:
         """Apply a FuxiMaster's registration reply; return its epoch, or 0 if the reply is stale."""
         if reply.epoch < self.table.epoch:
             return 0
-        self._run(self.core.welcome(reply, self._sim.now))
+        self._run(self.core.on_welcome(reply, self._sim.now))
         return reply.epoch
 
     def heartbeat(self) -> Beat:
@@ -349,10 +349,10 @@ class TuboServer:
         updates = self.core.updates.next()
         if updates is not None:
             self._reporting = True
-            answered = partial(self._reported, updates)
-            self._registration.finder.call(updates, self._config.call, answered, self._not_reported)
+            answered = partial(self._on_report_answered, updates)
+            self._registration.finder.call(updates, self._config.call, answered, self._on_report_failed)
 
-    def _reported(self, updates: MachineUpdates, reply: Ack) -> None:
+    def _on_report_answered(self, updates: MachineUpdates, reply: Ack) -> None:
         self._reporting = False
         if reply.resync or reply.epoch != self._registration.known_to:
             self._registration.register()
@@ -360,7 +360,7 @@ class TuboServer:
         self.core.updates.acknowledge(updates)
         self._report()
 
-    def _not_reported(self, _: CallError) -> None:
+    def _on_report_failed(self, _: CallError) -> None:
         self.process.later(self._config.retry, self._report_again)
 
     def _report_again(self) -> None:

@@ -27,26 +27,26 @@ class StatusReports:
         self._epoch, self.seq = epoch, 0
         self.in_flight = None
 
-    def included(self) -> None:
+    def clear(self) -> None:
         """Discard all pending reports, because a Hello message includes them."""
         self._freed.clear()
         self._masters.clear()
         self.in_flight = None
 
-    def freed(self, unit: LocalUnit, count: int, reason: str) -> None:
+    def queue_freed(self, unit: LocalUnit, count: int, reason: str) -> None:
         """Queue a report that the resources of ``count`` processes of ``unit`` are free."""
         key = (unit.app.name, unit.number, reason)
         self._freed[key] = self._freed.get(key, 0) + count
 
-    def master_started(self, process: LocalMaster) -> None:
+    def queue_master_started(self, process: LocalMaster) -> None:
         """Report that an application master runs."""
         self._masters.append(MasterProcess(process.app.name, process.number, process.address))
 
-    def master_ended(self, process: Process, reason: str) -> None:
+    def queue_master_ended(self, process: Process, reason: str) -> None:
         """Report that an application master is gone, or never came up."""
         self._masters.append(MasterExit(process.app.name, process.number, reason))
 
-    def unreported(self) -> list[tuple[str, int, int]]:
+    def list_unreported(self) -> list[tuple[str, int, int]]:
         """List the freed resources that have not been reported yet, as (application, unit, count)."""
         return [(app, unit, count) for (app, unit, _), count in self._freed.items()]
 

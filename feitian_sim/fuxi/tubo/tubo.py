@@ -32,9 +32,9 @@ class Tubo(Processes):
     def hello(self, working_disks: int, disks: int) -> Hello:
         """Build the Hello message with the machine's full state, including changes not reported yet."""
         table = self.table
-        self.updates.included()
+        self.updates.clear()
         self._reported = tuple(table.apps)
-        running, masters = table.running(), table.masters()
+        running, masters = table.list_running(), table.masters()
         reported = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
         return Hello(
             self._machine,
@@ -63,7 +63,7 @@ class Tubo(Processes):
         """The health score of the machine."""
         return health(self._launches.score, working_disks, disks)
 
-    def welcome(self, message: Welcome, now_ns: int) -> list[Effect]:
+    def on_welcome(self, message: Welcome, now_ns: int) -> list[Effect]:
         """Handle the reply to a registration, ending the applications that the FuxiMaster does not know."""
         table = self.table
         if message.epoch < table.epoch:
@@ -94,10 +94,10 @@ class Tubo(Processes):
             return Ack(table.epoch, resync=True), []
         table.received = message.seq
         for change in message.changes:
-            self._changed(change, now_ns, message.grace_ns)
+            self._apply_allowance(change, now_ns, message.grace_ns)
         return Ack(table.epoch), self._take()
 
-    def _changed(self, change: Allowance, now_ns: int, grace_ns: int) -> None:
+    def _apply_allowance(self, change: Allowance, now_ns: int, grace_ns: int) -> None:
         app = self.table.app(change.app)
         unit = app.unit(change.unit, change.vector)
         unit.resize(change.vector)
@@ -114,7 +114,7 @@ class Tubo(Processes):
             self._serve(unit, now_ns)
             return
         self._return_unused(unit, unit.revoke(-change.delta, now_ns + grace_ns))
-        self.due.of_unit(unit)
+        self.due.add_unit(unit)
 
     def start_master(self, message: StartMaster, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Start an application master as soon as its resource grant has arrived."""
@@ -165,7 +165,7 @@ class Tubo(Processes):
     def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Start workers once their resources are granted. A string reply is the reason for a rejection."""
         app = self.table.app(message.app)
-        rejected = self._rejected(app, message.attempt)
+        rejected = self._check_attempt(app, message.attempt)
         if rejected:
             return rejected, []
         app.address = message.address
@@ -185,7 +185,7 @@ class Tubo(Processes):
     def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Stop workers, and return their unused resource grants to the FuxiMaster."""
         app = self.table.app(message.app)
-        rejected = self._rejected(app, message.attempt)
+        rejected = self._check_attempt(app, message.attempt)
         if rejected:
             return rejected, []
         for number in message.workers:
@@ -206,7 +206,7 @@ class Tubo(Processes):
                 self._forgo(unit, count - given, now_ns)
         return Ack(self.table.epoch), self._take()
 
-    def _rejected(self, app: LocalApp, attempt: int) -> str:
+    def _check_attempt(self, app: LocalApp, attempt: int) -> str:
         if app.ended:
             return f"{app.name} has ended"
         if attempt < app.attempt:

@@ -61,13 +61,13 @@ class WorkerCores:
                 self._account.cpu.change(self._millicores)
         computation = _Computation(duration_ns, self._sim.now, then, args)
         self._in_flight[computation] = None
-        self._go(computation)
+        self._start_timer(computation)
 
-    def _go(self, computation: _Computation) -> None:
+    def _start_timer(self, computation: _Computation) -> None:
         takes_ns = computation.left_ns if self._pace == 1.0 else int(computation.left_ns * self._pace)
-        self._sim.call_later(takes_ns, self._owner.run, self._over, computation, computation.parts)
+        self._sim.call_later(takes_ns, self._owner.run, self._on_computed, computation, computation.parts)
 
-    def _over(self, computation: _Computation, parts: int) -> None:
+    def _on_computed(self, computation: _Computation, parts: int) -> None:
         if parts < computation.parts:
             return
         del self._in_flight[computation]
@@ -101,7 +101,7 @@ class WorkerCores:
             computation.left_ns = max(0, computation.left_ns - (done_ns if before == 1.0 else int(done_ns / before)))
             computation.since_ns = self._sim.now
             computation.parts += 1
-            self._go(computation)
+            self._start_timer(computation)
 
 
 class Computing:
@@ -127,10 +127,10 @@ class Computing:
         """Create and register the CPU cores of a live worker before its first computation."""
         cores = WorkerCores(self, worker, owner)
         self._workers[cores] = None
-        owner.on_death(partial(self._died, cores))
+        owner.on_death(partial(self._on_worker_died, cores))
         return cores
 
-    def _died(self, cores: WorkerCores) -> None:
+    def _on_worker_died(self, cores: WorkerCores) -> None:
         del self._workers[cores]
         cores.rest()
 

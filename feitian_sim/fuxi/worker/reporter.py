@@ -53,13 +53,13 @@ class Reporter:
         """Stop reporting: a new master has queried the full state."""
         self._is_stopped = True
 
-    def ready(self, worker: WorkerProcess) -> None:
+    def report_ready(self, worker: WorkerProcess) -> None:
         """Report that a worker is ready and idle."""
         self._ready.append(worker)
         if self._in_flight is None:
             self._report()
 
-    def ended(self, results: Iterable[Result], unstarted: Iterable[tuple[int, Any]] = ()) -> None:
+    def report_results(self, results: Iterable[Result], unstarted: Iterable[tuple[int, Any]] = ()) -> None:
         """Report finished work. ``unstarted``: (worker, work item id) pairs that are handed back unstarted."""
         self._results += results
         self._unstarted += unstarted
@@ -88,9 +88,9 @@ class Reporter:
             return
 
         self.address = self.app.address
-        self._endpoint.call(self.address, self._in_flight, self._config.call, self._answered, self._failed)
+        self._endpoint.call(self.address, self._in_flight, self._config.call, self._on_answer, self._on_error)
 
-    def _failed(self, _: CallError) -> None:
+    def _on_error(self, _: CallError) -> None:
         self._endpoint.owner.call_later(self._config.retry, self._send_again)
 
     def _send_again(self) -> None:
@@ -105,7 +105,7 @@ class Reporter:
             self._in_flight = replace(report, workers=left)
         self._send()
 
-    def _answered(self, answer: Assign | Ack) -> None:
+    def _on_answer(self, answer: Assign | Ack) -> None:
         self._in_flight = None
         # A later master gives the workers work itself.
         if type(answer) is Assign and not self.app.ended and answer.attempt >= self.app.attempt:

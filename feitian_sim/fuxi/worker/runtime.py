@@ -87,9 +87,9 @@ class WorkerRuntime:
         for message, handler in handlers.items():
             self.endpoint.serve(message, handler, NOTIFY_WORKERS)
         self.endpoint.serve(Probe, answer_probe, NOTIFY_WORKERS)
-        owner.on_death(self._died)
+        owner.on_death(self._on_died)
 
-    def _died(self) -> None:
+    def _on_died(self) -> None:
         for process in self._table.processes():
             if isinstance(process, WorkerProcess) and process.owner is not None:
                 process.owner.kill()
@@ -118,7 +118,7 @@ class WorkerRuntime:
             # It has work already. Its result will show that the worker is ready.
             self._start_next(worker)
         elif self.daemon.alive:
-            self._reporter_of(worker.app).ready(worker)
+            self._reporter_of(worker.app).report_ready(worker)
         elif worker.owner is not None:
             # The runtime is dead, so the worker's code cannot run.
             worker.owner.kill()
@@ -166,7 +166,7 @@ class WorkerRuntime:
         kept = worker.kept.get(piece)
         if kept is not None:
             # The work is done already; the result may have been lost with a master.
-            self._reporter_of(worker.app).ended((kept,))
+            self._reporter_of(worker.app).report_results((kept,))
         elif worker.piece is None:
             self._start(worker, work)
         elif worker.piece != piece and piece not in worker.queue:
@@ -179,23 +179,23 @@ class WorkerRuntime:
         worker.piece = piece = work.piece
         worker.started_ns = self.sim.now
         if self.sim.facts.wants(WorkStarted):
-            self.sim.emit(WorkStarted(*self._names(worker), _named(piece)))
+            self.sim.emit(WorkStarted(*self._names(worker), _format_piece(piece)))
         if worker.context is None:
             worker.context = RunningWorker(self, worker)
             assert worker.owner is not None, worker
             worker.owner.on_death(partial(self._emit_interrupted, worker))
         worker.context.begin(work)
-        work.start(worker.context, partial(self._done, worker, piece))
+        work.start(worker.context, partial(self._on_work_done, worker, piece))
 
     def _emit_interrupted(self, worker: WorkerProcess) -> None:
         if worker.piece is not None:
-            self.sim.trace(WorkInterrupted, self.machine.name, worker.app.name, _named(worker.piece))
+            self.sim.trace(WorkInterrupted, self.machine.name, worker.app.name, _format_piece(worker.piece))
 
-    def _done(self, worker: WorkerProcess, piece: Any, ok: bool, reason: str, output: Any) -> None:
+    def _on_work_done(self, worker: WorkerProcess, piece: Any, ok: bool, reason: str, output: Any) -> None:
         if worker.piece != piece or worker.owner is None or not worker.owner.alive:
             return
         if self.sim.facts.wants(WorkDone):
-            self.sim.emit(WorkDone(*self._names(worker), _named(piece), ok))
+            self.sim.emit(WorkDone(*self._names(worker), _format_piece(piece), ok))
         result = Result(worker.number, piece, ok, reason, worker.started_ns, output, self.sim.now)
         worker.kept[piece] = result
         worker.piece = None
@@ -218,7 +218,7 @@ class WorkerRuntime:
 
     def _report(self, worker: WorkerProcess, unstarted: Sequence[tuple[int, Any]]) -> None:
         results, worker.ended = worker.ended, []
-        self._reporter_of(worker.app).ended(results, unstarted)
+        self._reporter_of(worker.app).report_results(results, unstarted)
 
     def _names(self, worker: WorkerProcess) -> tuple[str, str, int, int]:
         return self.machine.name, worker.app.name, worker.unit.number, worker.number
@@ -364,6 +364,6 @@ class RunningWorker:
         return self._runtime.pangu(traffic_class)
 
 
-def _named(piece: Any) -> str:
+def _format_piece(piece: Any) -> str:
     """Format a work item's identifier as text for facts."""
     return "/".join(map(str, piece)) if isinstance(piece, tuple) else str(piece)

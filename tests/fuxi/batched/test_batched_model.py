@@ -144,7 +144,7 @@ def test_every_instance_of_random_jobs_succeeds_once_and_all_resources_return(se
         result = platform.run()
         scheduler = platform.cell(cell.BatchedFuxi)._scheduler
         scheduler.check()
-        assert (len(completions_s(result)), scheduler.used()) == (6, (0, 0, 0)), seed
+        assert (len(completions_s(result)), scheduler.sum_used()) == (6, (0, 0, 0)), seed
         for name, instances in result.tables.lookup("fuxi.job_ended", "job", "instances").items():
             attempts = all_attempts_of(result.tables, name)
             succeeded = list(zip(attempts["task"][attempts["ok"]], attempts["instance"][attempts["ok"]], strict=True))

@@ -32,23 +32,23 @@ class Events(RuleBasedStateMachine):
     def start(self, capacities):
         self.pair = SchedulerPair(self.fairness, self.groups)
         for machine, capacity in enumerate(capacities):
-            self.pair.machine_up(machine, capacity)
+            self.pair.add_machine(machine, capacity)
 
     @rule(app=st.sampled_from(APPS), changes=st.lists(_CHANGE, min_size=1, max_size=2, unique_by=lambda entry: entry[0]))
-    def wants(self, app, changes):
-        self.pair.wants(app, changes)
+    def change_requests(self, app, changes):
+        self.pair.change_requests(app, changes)
 
     @rule(pick=st.integers(0, 1000), share=st.integers(1, 3))
-    def freed(self, pick, share):
-        self.pair.freed(pick, share)
+    def release(self, pick, share):
+        self.pair.release(pick, share)
 
     @rule(machine=_MACHINES)
-    def machine_gone(self, machine):
-        self.pair.machine_gone(machine)
+    def remove_machine(self, machine):
+        self.pair.remove_machine(machine)
 
     @rule(machine=_MACHINES, capacity=st.sampled_from(CAPACITIES))
-    def machine_up(self, machine, capacity):
-        self.pair.machine_up(machine, capacity)
+    def add_machine(self, machine, capacity):
+        self.pair.add_machine(machine, capacity)
 
     @rule(machine=_MACHINES, closed=st.booleans())
     def close(self, machine, closed):
@@ -87,10 +87,10 @@ def test_a_crowded_cell_is_shared_as_by_scanning_everything(fairness, groups, fe
         rng = np.random.Generator(np.random.Philox(seed))
         pair = SchedulerPair(fairness, groups)
         for machine in range(len(RACKS)):
-            pair.machine_up(machine, CAPACITIES[(machine + seed) % 4])
+            pair.add_machine(machine, CAPACITIES[(machine + seed) % 4])
         for _ in range(50):
             _step(pair, rng)
-            crowded += sum(1 for _ in pair.fast.waiting()) > 2
+            crowded += sum(1 for _ in pair.fast.list_waiting()) > 2
     assert crowded > 100, "half of the time at least three units wait"
 
 
@@ -99,9 +99,9 @@ def _step(pair, rng):
     app = APPS[int(rng.integers(len(APPS)))]
     match int(rng.integers(24)):
         case 0:
-            pair.machine_gone(machine)
+            pair.remove_machine(machine)
         case 1 | 2:
-            pair.machine_up(machine, CAPACITIES[int(rng.integers(4))])
+            pair.add_machine(machine, CAPACITIES[int(rng.integers(4))])
         case 3:
             pair.close(machine, True)
         case 4 | 5:
@@ -117,6 +117,6 @@ def _step(pair, rng):
             racks = [(int(rng.integers(2)), 2)] if rng.integers(3) == 0 else []
             avoid = [int(rng.integers(4))] if rng.integers(3) == 0 else None
             unit, wanted, priority = int(rng.integers(1, 3)), int(rng.integers(-4, 24)), int(rng.integers(3)) // 2
-            pair.wants(app, [(unit, wanted, priority, wishes, racks, avoid)])
+            pair.change_requests(app, [(unit, wanted, priority, wishes, racks, avoid)])
         case _:
-            pair.freed(int(rng.integers(1000)), int(rng.integers(1, 4)))
+            pair.release(int(rng.integers(1000)), int(rng.integers(1, 4)))

@@ -35,7 +35,7 @@ def test_jobs_of_one_instant_are_served_by_their_numbers_and_not_as_their_record
     scheduler.hold(True)
     for app, number in (("second", 2), ("first", 1)):
         scheduler.add_app(app, "user", number=number)
-        scheduler.wants(app, [UnitDemand(1, 1, CAPACITY)], 0)
+        scheduler.change_requests(app, [UnitDemand(1, 1, CAPACITY)], 0)
     assert [move.app for move in scheduler.hold(False)] == ["first"]
 
 
@@ -51,7 +51,7 @@ def test_a_preemption_for_the_first_gang_lets_nothing_overtake_the_second():
     }
     for now_ns, (app, request) in enumerate(requests.items()):
         scheduler.add_app(app, "user", submitted_ns=now_ns)
-        scheduler.wants(app, [request], now_ns)
-        scheduler.waited(now_ns)
+        scheduler.change_requests(app, [request], now_ns)
+        scheduler.on_wait_expired(now_ns)
     assert [(move.app, move.count) for move in scheduler.wake(4)] == [("running", -1)]
-    assert sum(request.unclaimed for request in scheduler.standing().waiting()) == 2 + 1
+    assert sum(request.unclaimed for request in scheduler.inspect().list_waiting()) == 2 + 1

@@ -18,14 +18,14 @@ def _cell(machines, wait="0s", rack_wait="0s", size=1, per_rack=2):
     places = [Place(f"m{number}", f"r{number // per_rack}") for number in range(machines)]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(machine_wait=wait, rack_wait=rack_wait))
     for machine in range(machines):
-        scheduler.machine_up(machine, (size, 0, 0))
+        scheduler.add_machine(machine, (size, 0, 0))
     return scheduler
 
 
 def _requests(scheduler, app, count, *machines, now=0, priority=0):
     scheduler.add_app(app, "somebody")
     preferences = tuple(Preference("machine", f"m{machine}", 1) for machine in machines)
-    moves = scheduler.wants(app, [UnitDemand(1, count, _SLOT, priority, preferences)], now)
+    moves = scheduler.change_requests(app, [UnitDemand(1, count, _SLOT, priority, preferences)], now)
     scheduler.check()
     return [move.machine for move in moves]
 
@@ -37,14 +37,14 @@ def test_a_request_waits_for_its_machine_then_for_its_rack_then_takes_any():
     assert scheduler.next_wait_ns == 3
     # Others get what it does not accept.
     assert len(_requests(scheduler, "later", 3)) == 3
-    assert scheduler.waited(3) == []
-    (grant,) = scheduler.waited(scheduler.next_wait_ns)
+    assert scheduler.on_wait_expired(3) == []
+    (grant,) = scheduler.on_wait_expired(scheduler.next_wait_ns)
     assert grant.app == "patient"
     assert scheduler.next_wait_ns > 5, "only the check for a starving request is left"
     scheduler = _cell(6, "3ns", "2ns")
     _requests(scheduler, "filler", 1, 0)
     _requests(scheduler, "patient", 1, 0)
-    (grant,) = scheduler.waited(3)
+    (grant,) = scheduler.on_wait_expired(3)
     assert grant.machine == 1
 
 
@@ -52,11 +52,11 @@ def test_a_preferred_machine_is_taken_at_once_and_starts_the_wait_again():
     scheduler = _cell(4, "10ns")
     _requests(scheduler, "filler", 4)
     _requests(scheduler, "patient", 2, 0, 1)
-    (grant,) = scheduler.freed("filler", 1, 0, 1, 9)
+    (grant,) = scheduler.release("filler", 1, 0, 1, 9)
     assert grant.app == "patient"
-    assert scheduler.freed("filler", 1, 2, 1, 11) == []
-    assert scheduler.waited(18) == []
-    (grant,) = scheduler.waited(19)
+    assert scheduler.release("filler", 1, 2, 1, 11) == []
+    assert scheduler.on_wait_expired(18) == []
+    (grant,) = scheduler.on_wait_expired(19)
     assert grant.machine == 2
 
 
@@ -88,7 +88,7 @@ def test_locality_grows_with_the_wait_as_published(wait, tolerance):
             # What runs on one machine ends in each unit of time.
             now += 1
             machine = stream.integer(machines)
-            (move,) = scheduler.waited(now) + scheduler.freed(holder[machine], 1, machine, 1, now)
+            (move,) = scheduler.on_wait_expired(now) + scheduler.release(holder[machine], 1, machine, 1, now)
             holder[machine] = move.app
             if move.app == job:
                 left -= 1
@@ -96,7 +96,7 @@ def test_locality_grows_with_the_wait_as_published(wait, tolerance):
                 if machine not in places:
                     # The task that runs there has its data elsewhere, where nothing is wanted any more.
                     gone = Preference("machine", f"m{places[0]}", -1)
-                    scheduler.wants(job, [UnitDemand(1, 0, preferences=(gone,))], now)
+                    scheduler.change_requests(job, [UnitDemand(1, 0, preferences=(gone,))], now)
                 places.remove(machine if machine in places else places[0])
     assert local / (tasks * trials) == pytest.approx(expected, abs=tolerance)
 

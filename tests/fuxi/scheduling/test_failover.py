@@ -20,7 +20,7 @@ def _context(scheduler):
     return (
         [scheduler.free(machine) for machine in range(len(RACKS))],
         {app: scheduler.holdings(app) for app in APPS},
-        sorted(scheduler.waiting()),
+        sorted(scheduler.list_waiting()),
         {name: (group.used, group.minimum, group.maximum) for name, group in scheduler.groups.items()},
         scheduler.capacity(),
     )
@@ -55,8 +55,8 @@ def _rebuilt(old, pair, rng):
         if pair.slow.closed.get(who):
             new.close(who)
         if who in pair.slow.capacity:
-            new.machine_up(who, pair.slow.capacity[who])
-            for app, unit, vector, held, returning in old.on_machine(who):
+            new.add_machine(who, pair.slow.capacity[who])
+            for app, unit, vector, held, returning in old.list_allocations(who):
                 new.adopt(app, unit, who, held + returning, vector)
         new.check()
     return new
@@ -71,7 +71,7 @@ def test_adopted_and_registered_books_are_the_same(fairness, groups):
         pair = SchedulerPair(fairness, groups)
         pair.same = lambda moves, expected: None
         for machine in range(len(RACKS)):
-            pair.machine_up(machine, CAPACITIES[(machine + seed) % 4])
+            pair.add_machine(machine, CAPACITIES[(machine + seed) % 4])
         for _ in range(40):
             _event(pair, rng)
         new = _rebuilt(pair.fast, pair, rng)
@@ -80,7 +80,7 @@ def test_adopted_and_registered_books_are_the_same(fairness, groups):
         assert _context(new) == _context(pair.fast)
         # From here on the two decide alike.
         for app, unit, machine, count in [(a, u, m, n) for a in APPS for (u, m), n in new.holdings(app=a).items()]:
-            assert new.freed(app, unit, machine, count, 1) == pair.fast.freed(app, unit, machine, count, 1)
+            assert new.release(app, unit, machine, count, 1) == pair.fast.release(app, unit, machine, count, 1)
             assert _context(new) == _context(pair.fast)
             new.check()
 
@@ -90,23 +90,23 @@ def _event(pair, rng):
         app, unit = APPS[int(rng.integers(len(APPS)))], int(rng.integers(1, 3))
         wishes = [(int(rng.integers(4)), 2)] if rng.integers(2) else []
         avoid = [int(rng.integers(4))] if rng.integers(4) == 0 else None
-        pair.wants(app, [(unit, int(rng.integers(-3, 20)), VECTORS[app, unit][0] % 2, wishes, [], avoid)])
+        pair.change_requests(app, [(unit, int(rng.integers(-3, 20)), VECTORS[app, unit][0] % 2, wishes, [], avoid)])
     else:
-        pair.freed(int(rng.integers(1000)), 2)
+        pair.release(int(rng.integers(1000)), 2)
 
 
 def test_what_runs_is_adopted_even_beyond_the_capacity_and_of_nobody_known():
     scheduler = Scheduler(_PLACES, Dimensions(("seat",)))
     scheduler.hold(True)
-    scheduler.machine_up(0, (4, 4, 0, 0))
+    scheduler.add_machine(0, (4, 4, 0, 0))
     scheduler.adopt("stranger", 1, 0, 5, (1, 1, 0, 0))
     scheduler.check()
     assert scheduler.free(0) == (-1, -1, 0, 0)
     scheduler.add_app("known", "somebody")
-    scheduler.wants("known", [UnitDemand(1, 9, (1, 1, 0, 0))], 0)
+    scheduler.change_requests("known", [UnitDemand(1, 9, (1, 1, 0, 0))], 0)
     assert scheduler.hold(False) == []
-    assert [move.count for move in scheduler.freed("stranger", 1, 0, 3, 1)] == [2]
-    assert [move.count for move in scheduler.freed("stranger", 1, 0, 2, 1)] == [2]
+    assert [move.count for move in scheduler.release("stranger", 1, 0, 3, 1)] == [2]
+    assert [move.count for move in scheduler.release("stranger", 1, 0, 2, 1)] == [2]
     assert scheduler.holdings("stranger") == {}
     assert "stranger" not in scheduler._apps
     scheduler.check()
@@ -114,10 +114,10 @@ def test_what_runs_is_adopted_even_beyond_the_capacity_and_of_nobody_known():
 
 def test_a_machine_that_comes_back_smaller_is_filled_no_further():
     scheduler = Scheduler(_PLACES, Dimensions(("seat",)))
-    scheduler.machine_up(0, (8, 8, 0, 0))
+    scheduler.add_machine(0, (8, 8, 0, 0))
     scheduler.add_app("app", "somebody")
-    scheduler.wants("app", [UnitDemand(1, 20, (1, 1, 0, 0))], 0)
-    assert scheduler.machine_up(0, (4, 4, 0, 0)) == []
+    scheduler.change_requests("app", [UnitDemand(1, 20, (1, 1, 0, 0))], 0)
+    assert scheduler.add_machine(0, (4, 4, 0, 0)) == []
     scheduler.check()
-    assert scheduler.freed("app", 1, 0, 4, 1) == []
-    assert [move.count for move in scheduler.freed("app", 1, 0, 1, 1)] == [1]
+    assert scheduler.release("app", 1, 0, 4, 1) == []
+    assert [move.count for move in scheduler.release("app", 1, 0, 1, 1)] == [1]

@@ -19,11 +19,11 @@ def _shared(whole, demands, fairness, machines=1):
     places = [Place(f"m{number}", "r") for number in range(machines)]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(fairness=fairness))
     for machine in range(machines):
-        scheduler.machine_up(machine, whole)
+        scheduler.add_machine(machine, whole)
     scheduler.hold(True)
     for number, (vector, count) in enumerate(demands):
         scheduler.add_app(f"a{number}", "somebody")
-        scheduler.wants(f"a{number}", [UnitDemand(1, count, vector)], 0)
+        scheduler.change_requests(f"a{number}", [UnitDemand(1, count, vector)], 0)
     scheduler.hold(False)
     scheduler.check()
     return [sum(scheduler.holdings(f"a{number}").values()) for number in range(len(demands))]
@@ -78,25 +78,25 @@ def test_dominant_shares_are_filled_progressively(whole, vectors):
 def test_the_whole_cell_growing_changes_who_has_least():
     """A holds half of the CPUs, B two fifths of the memory; then CPUs become plentiful."""
     scheduler = Scheduler([Place("m0", "r"), Place("m1", "r")], Dimensions(), ScheduleConfig(fairness="drf"))
-    scheduler.machine_up(0, (10, 10, 0))
+    scheduler.add_machine(0, (10, 10, 0))
     for app, vector, count in (("A", (5, 1, 0), 1), ("B", (1, 4, 0), 1), ("C", (4, 5, 0), 1)):
         scheduler.add_app(app, "somebody")
-        scheduler.wants(app, [UnitDemand(1, count, vector)], 0)
+        scheduler.change_requests(app, [UnitDemand(1, count, vector)], 0)
     for app in ("A", "B"):
-        scheduler.wants(app, [UnitDemand(2, 1, (3, 3, 0))], 1)
-    assert [wanted for _, _, wanted, _ in scheduler.waiting()] == [1, 1]
-    scheduler.machine_up(1, (100, 0, 0))
-    (grant,) = scheduler.freed("C", 1, 0, 1, 2)
+        scheduler.change_requests(app, [UnitDemand(2, 1, (3, 3, 0))], 1)
+    assert [wanted for _, _, wanted, _ in scheduler.list_waiting()] == [1, 1]
+    scheduler.add_machine(1, (100, 0, 0))
+    (grant,) = scheduler.release("C", 1, 0, 1, 2)
     assert grant.app == "A"
 
 
 def test_without_the_growth_the_other_has_least():
     scheduler = Scheduler([Place("m0", "r")], Dimensions(), ScheduleConfig(fairness="drf"))
-    scheduler.machine_up(0, (10, 10, 0))
+    scheduler.add_machine(0, (10, 10, 0))
     for app, vector in (("A", (5, 1, 0)), ("B", (1, 4, 0)), ("C", (4, 5, 0))):
         scheduler.add_app(app, "somebody")
-        scheduler.wants(app, [UnitDemand(1, 1, vector)], 0)
+        scheduler.change_requests(app, [UnitDemand(1, 1, vector)], 0)
     for app in ("A", "B"):
-        scheduler.wants(app, [UnitDemand(2, 1, (3, 3, 0))], 1)
-    (grant,) = scheduler.freed("C", 1, 0, 1, 2)
+        scheduler.change_requests(app, [UnitDemand(2, 1, (3, 3, 0))], 1)
+    (grant,) = scheduler.release("C", 1, 0, 1, 2)
     assert grant.app == "B"

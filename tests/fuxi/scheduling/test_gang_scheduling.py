@@ -24,13 +24,13 @@ class Cell:
         self.scheduler = Scheduler(places, Dimensions(gpus=()), ScheduleConfig(machine_choice="pack", **config))
         self.now_ns = 0
         for machine in range(machines) if up else ():
-            self.scheduler.machine_up(machine, (10, 100, 0, 4000))
+            self.scheduler.add_machine(machine, (10, 100, 0, 4000))
 
     def step(self, moves) -> Counter[str]:
         """Return the grants of each job, less the revocations."""
         self.now_ns += SECOND
         counts: Counter[str] = Counter()
-        for move in [*moves, *self.scheduler.waited(self.now_ns)]:
+        for move in [*moves, *self.scheduler.on_wait_expired(self.now_ns)]:
             counts[move.app] += move.count
         self.scheduler.check()
         return counts
@@ -38,10 +38,10 @@ class Cell:
     def want(self, app, count, gang=None, vector=CORE, priority=0, group="default", unit=1, preferences=()):
         self.scheduler.add_app(app, "user", group, self.now_ns)
         demand = UnitDemand(unit, count, vector, priority, preferences, None, gang)
-        return self.step(self.scheduler.wants(app, [demand], self.now_ns))
+        return self.step(self.scheduler.change_requests(app, [demand], self.now_ns))
 
     def free(self, app, machine, count, unit=1):
-        return self.step(self.scheduler.freed(app, unit, machine, count, self.now_ns))
+        return self.step(self.scheduler.release(app, unit, machine, count, self.now_ns))
 
     def adjust(self):
         return self.step(self.scheduler.wake(self.now_ns))
@@ -83,17 +83,17 @@ def test_a_gang_loses_all_its_claims_with_one_machine():
     cell.want("g", 20, Gang(), priority=5)
     assert cell.adjust() == {"low": -20}
     cell.free("low", 0, 10)
-    cell.step(cell.scheduler.machine_gone(1))
+    cell.step(cell.scheduler.remove_machine(1))
     assert cell.step(cell.scheduler.open(2)) == {"g": 20}
 
 
 def test_a_claim_for_which_a_smaller_cluster_has_no_quota_does_not_block_its_group():
     cell = Cell(2, groups=[{"name": "default", "maximum": 0.4}])
     cell.want("low", 20)
-    (machine,) = [machine for machine in range(2) if cell.scheduler.on_machine(machine)]
+    (machine,) = [machine for machine in range(2) if cell.scheduler.list_allocations(machine)]
     cell.want("large", 1, vector=(8, 1, 0, 0), priority=5)
     assert cell.adjust() == {"low": -8}
-    cell.step(cell.scheduler.machine_gone(1 - machine))
+    cell.step(cell.scheduler.remove_machine(1 - machine))
     assert cell.free("low", machine, 8) == {"low": 4}
 
 
@@ -102,7 +102,7 @@ def test_victims_do_not_take_back_the_quota_that_a_gang_has_claimed():
     cell.want("low", 20)
     cell.want("g", 10, Gang(), priority=5)
     assert cell.adjust() == {"low": -10}
-    (machine,) = [machine for machine in range(3) if cell.scheduler.on_machine(machine)]
+    (machine,) = [machine for machine in range(3) if cell.scheduler.list_allocations(machine)]
     assert not cell.free("low", machine, 5)
     assert cell.free("low", machine, 5) == {"g": 10}
 
@@ -148,7 +148,7 @@ def test_a_new_master_learns_the_start_of_a_gang_that_registers_before_its_machi
     cell.scheduler.hold(True)
     cell.want("running", 0, Gang(50 * SECOND, 100 * SECOND))
     cell.scheduler.adopt("running", 1, 0, 6, CORE)
-    cell.scheduler.machine_up(0, (10, 100, 0, 4000))
+    cell.scheduler.add_machine(0, (10, 100, 0, 4000))
     cell.step(cell.scheduler.hold(False))
     cell.want("head", 10, Gang())
     assert cell.want("brief", 4, Gang(20 * SECOND)) == {"brief": 4}

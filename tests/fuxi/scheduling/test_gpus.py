@@ -35,7 +35,7 @@ def _cell(gpus: list[tuple[int, str]], **config: object) -> Scheduler:
     scheduler = Scheduler(places, GPUS, ScheduleConfig.model_validate(config), stream=stream)
     for machine, (count, model) in enumerate(gpus):
         amounts = {"cpu": 64_000, "memory": 64, "gpu": 1000 * count, f"gpu.{model}": 1000 * count}
-        scheduler.machine_up(machine, GPUS.vector(amounts))
+        scheduler.add_machine(machine, GPUS.vector(amounts))
     return scheduler
 
 
@@ -44,7 +44,7 @@ def _request(
 ) -> dict[int, int]:
     scheduler.add_app(app, "somebody")
     amounts = {"cpu": 1000, "memory": 1, "gpu": gpu} | ({f"gpu.{model}": gpu} if model else {})
-    moves = scheduler.wants(app, [UnitDemand(1, count, GPUS.vector(amounts), priority)], 0)
+    moves = scheduler.change_requests(app, [UnitDemand(1, count, GPUS.vector(amounts), priority)], 0)
     return {move.machine: move.count for move in moves if move.app == app}
 
 
@@ -54,8 +54,8 @@ def test_half_of_two_gpus_is_no_gpu() -> None:
     assert _request(scheduler, "whole", 1000) == {}
     assert _request(scheduler, "rest", 400, count=3) == {0: 2}
     # One of the two that end is followed by the third; the other's GPU is whole again when its half has ended.
-    assert [(move.app, move.count) for move in scheduler.freed("rest", 1, 0, 2, 1)] == [("rest", 1)]
-    assert [(move.app, move.count) for move in scheduler.freed("half", 1, 0, 1, 1)] == [("whole", 1)]
+    assert [(move.app, move.count) for move in scheduler.release("rest", 1, 0, 2, 1)] == [("rest", 1)]
+    assert [(move.app, move.count) for move in scheduler.release("half", 1, 0, 1, 1)] == [("whole", 1)]
 
 
 def test_a_model_is_given_only_where_it_is() -> None:
@@ -71,10 +71,10 @@ def test_of_several_models_any_will_do_and_no_other(accepted: tuple[str, ...]) -
     dimensions, machine = resources.dimensions, FOUR_MODELS["machine"]
     scheduler = Scheduler([Place(f"m{number}", "r") for number in range(4)], dimensions)
     for number, model in enumerate("ABCD"):
-        scheduler.machine_up(number, resources.capacity(MachineConfig.model_validate({**machine, "gpu": model})))
+        scheduler.add_machine(number, resources.capacity(MachineConfig.model_validate({**machine, "gpu": model})))
     scheduler.add_app("app", "somebody")
     requested = ResourceConfig(cpu=0.1, memory="1MB", gpu=0.5, gpu_model=(*accepted, "none-here"))
-    moves = scheduler.wants("app", [UnitDemand(1, 100, dimensions.vector(requested.amounts()))], 0)
+    moves = scheduler.change_requests("app", [UnitDemand(1, 100, dimensions.vector(requested.amounts()))], 0)
     assert {move.machine: move.count for move in moves} == {"ABCD".index(model): 4 for model in accepted}
     scheduler.check()
 
@@ -86,7 +86,7 @@ def test_a_gpu_is_taken_back_whole_for_a_unit_of_higher_priority() -> None:
     reported = [move for move in scheduler.wake(1) if move.count < 0]
     # Each GPU has two shares: both of one GPU must end.
     assert [(move.app, move.count) for move in reported] == [("shares", -2)]
-    assert [(move.app, move.count) for move in scheduler.freed("shares", 1, 0, 2, 2)] == [("urgent", 1)]
+    assert [(move.app, move.count) for move in scheduler.release("shares", 1, 0, 2, 2)] == [("urgent", 1)]
     scheduler.check()
 
 
@@ -101,7 +101,7 @@ def test_what_is_reclaimed_for_the_sake_of_fairness_makes_a_whole_gpu_free() -> 
     moves = scheduler.reclaim(1)
     assert {move.app for move in moves} == {"a", "b"}
     for move in moves:
-        scheduler.freed(move.app, move.unit, move.machine, -move.count, 1)
+        scheduler.release(move.app, move.unit, move.machine, -move.count, 1)
         scheduler.check()
     assert scheduler.holdings("poor") == {(1, 0): 1}
 
@@ -110,10 +110,10 @@ def test_a_new_fuxi_master_packs_what_it_finds_onto_the_gpus() -> None:
     """A Tubo lists what runs on its machine before the machine counts with its GPUs."""
     scheduler = _cell([(2, "T4")])
     capacity = scheduler.capacity()
-    scheduler.machine_gone(0)
+    scheduler.remove_machine(0)
     for app, gpu in (("a", 300), ("b", 300), ("c", 600), ("d", 600)):
         scheduler.adopt(app, 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": gpu}))
-    scheduler.machine_up(0, capacity)
+    scheduler.add_machine(0, capacity)
     # 100 thousandths of each GPU are free.
     assert scheduler.free(0)[GPUS.gpu] == 100
     scheduler.check()
@@ -127,8 +127,8 @@ def test_gpus_that_are_counted_twice_after_a_failover_leave_no_room_that_is_not_
     scheduler.adopt("d", 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": 600}))
     assert scheduler.free(0)[GPUS.gpu] == 0
     scheduler.adopt("e", 1, 0, 1, GPUS.vector({"cpu": 1000, "gpu": 1000}))
-    scheduler.freed("a", 1, 0, 1, 1)
-    scheduler.freed("b", 1, 0, 1, 1)
+    scheduler.release("a", 1, 0, 1, 1)
+    scheduler.release("b", 1, 0, 1, 1)
     assert scheduler.free(0)[GPUS.gpu] <= 0
     assert _request(scheduler, "more", 300, count=9) == {}
 
@@ -147,14 +147,14 @@ def test_no_unit_waits_beside_gpus_that_it_could_use(seed: int) -> None:
         else:
             app = chance.choice(list(needs))
             for (unit, machine), held in scheduler.holdings(app).items():
-                scheduler.freed(app, unit, machine, chance.randint(1, held), number)
+                scheduler.release(app, unit, machine, chance.randint(1, held), number)
         scheduler.check()
         for index, machine in enumerate(scheduler._accounting.machines):
             assert machine.gpu_devices is not None
             free = machine.gpu_devices.free
             assert min(free) >= 0
             assert sum(free) == machine.free[GPUS.gpu], "cards and sum differ"
-            for app, _, _, _ in scheduler.waiting():
+            for app, _, _, _ in scheduler.list_waiting():
                 need = needs[app]
                 room = free.count(1000) >= need // 1000 if need >= 1000 else max(free) >= need
                 assert not room, f"{app} waits for {need}, and machine {index} has {free}"
@@ -194,7 +194,7 @@ def test_random_placement_packs_the_openb_cluster_as_published(data_dir: Path) -
     stream = Simulation(seed=3).stream("testing")
     scheduler = Scheduler(places, dimensions, ScheduleConfig(machine_choice="random", preempts=False), stream=stream)
     for machine, node in enumerate(nodes):
-        scheduler.machine_up(machine, (int(node["cpu_milli"]), int(node["memory_mib"]), 0, 1000 * int(node["gpu"])))
+        scheduler.add_machine(machine, (int(node["cpu_milli"]), int(node["memory_mib"]), 0, 1000 * int(node["gpu"])))
     total = scheduler.capacity()[3]
     assert total == 6_212_000
     chance, requested, allocated = random.Random(3), 0, 0
@@ -205,9 +205,9 @@ def test_random_placement_packs_the_openb_cluster_as_published(data_dir: Path) -
         app = f"p{requested}-{allocated}-{chance.random()}"
         scheduler.add_app(app, "somebody")
         vector = (int(pod["cpu_milli"]), int(pod["memory_mib"]), 0, gpu)
-        if scheduler.wants(app, [UnitDemand(1, 1, vector)], 0):
+        if scheduler.change_requests(app, [UnitDemand(1, 1, vector)], 0):
             allocated += gpu
         else:
             scheduler.remove_app(app)
-    assert allocated == scheduler.used()[3]
+    assert allocated == scheduler.sum_used()[3]
     assert allocated / total == pytest.approx(0.875, abs=0.01)

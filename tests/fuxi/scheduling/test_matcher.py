@@ -66,16 +66,16 @@ def _schedule(seed: int, matcher: type[Matcher]) -> list[Move]:
     with sim.activate():
         scheduler = Scheduler([Place(f"m{number}", f"r{number // 3}") for number in range(6)], Dimensions(), config)
         for machine in range(6):
-            scheduler.machine_up(machine, (8, 16, 0))
+            scheduler.add_machine(machine, (8, 16, 0))
         for step in range(20):
             now_ns = step * SECOND
             moves += scheduler.hold(draw.random() < 0.2)
             scheduler.add_app(f"j{step}", "user", draw.choice(list(scheduler.groups)), now_ns)
-            moves += scheduler.wants(f"j{step}", [_draw_demand(draw)], now_ns)
+            moves += scheduler.change_requests(f"j{step}", [_draw_demand(draw)], now_ns)
             app = f"j{draw.randint(0, step)}"
             for (unit, machine), count in scheduler.holdings(app).items():
-                moves += scheduler.freed(app, unit, machine, count, now_ns)
-            moves += scheduler.waited(now_ns)
+                moves += scheduler.release(app, unit, machine, count, now_ns)
+            moves += scheduler.on_wait_expired(now_ns)
             scheduler.check()
     return moves
 

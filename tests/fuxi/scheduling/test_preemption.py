@@ -21,13 +21,13 @@ def _cell(machines=2, size=10, groups=(), **config):
     places = [Place(f"m{number}", "r") for number in range(machines)]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(groups=groups, **config))
     for machine in range(machines):
-        scheduler.machine_up(machine, (size, size, 0))
+        scheduler.add_machine(machine, (size, size, 0))
     return scheduler
 
 
 def _wants(scheduler, app, count, vector=_ONE, priority=0, group="default", unit=1, now=0):
     scheduler.add_app(app, "somebody", group, now)
-    return scheduler.wants(app, [UnitDemand(unit, count, vector, priority)], now)
+    return scheduler.change_requests(app, [UnitDemand(unit, count, vector, priority)], now)
 
 
 def _go(scheduler, moves):
@@ -35,7 +35,7 @@ def _go(scheduler, moves):
     found = []
     for move in moves:
         if move.count < 0:
-            found += scheduler.freed(move.app, move.unit, move.machine, -move.count, 0)
+            found += scheduler.release(move.app, move.unit, move.machine, -move.count, 0)
             scheduler.check()
     return found
 
@@ -88,9 +88,9 @@ def test_what_was_displaced_for_one_goes_to_no_other():
     moves = scheduler.wake(0)
     assert _sums(moves) == {"low": -4}
     _wants(scheduler, "small", 10, priority=0)
-    assert scheduler.freed("low", 1, 0, 1, 0) == []
-    assert scheduler.freed("low", 1, 0, 2, 0) == []
-    assert _sums(scheduler.freed("low", 1, 0, 1, 0)) == {"large": 1}
+    assert scheduler.release("low", 1, 0, 1, 0) == []
+    assert scheduler.release("low", 1, 0, 2, 0) == []
+    assert _sums(scheduler.release("low", 1, 0, 1, 0)) == {"large": 1}
     scheduler.check()
 
 
@@ -99,9 +99,9 @@ def test_who_gives_up_waiting_leaves_its_claim_to_the_others():
     _wants(scheduler, "low", 10)
     _wants(scheduler, "high", 1, (4, 4, 0), priority=1)
     scheduler.wake(0)
-    scheduler.freed("low", 1, 0, 3, 0)
+    scheduler.release("low", 1, 0, 3, 0)
     _wants(scheduler, "small", 10)
-    assert _sums(scheduler.wants("high", [UnitDemand(1, -1)], 1)) == {"small": 3}
+    assert _sums(scheduler.change_requests("high", [UnitDemand(1, -1)], 1)) == {"small": 3}
     scheduler.check()
 
 
@@ -161,7 +161,7 @@ def test_what_is_kept_waits_for_quota_too():
     _wants(scheduler, "high", 1, group="x", priority=1)
     moves = scheduler.wake(0)
     assert _sums(moves) == {"low": -1}
-    assert scheduler.freed("other", 1, 0, 1, 1) == []
+    assert scheduler.release("other", 1, 0, 1, 1) == []
     scheduler.check()
     assert _sums(_go(scheduler, moves)) == {"high": 1}
 
@@ -214,7 +214,7 @@ class _Walk:
         self.minimum = {group["name"]: float(group["minimum"].rstrip("%")) / 100 for group in groups}
         self.scheduler = _cell(4, 10, groups, preemption=policy)
         for machine in range(4):
-            self.scheduler.machine_up(machine, (10, 12, 2))
+            self.scheduler.add_machine(machine, (10, 12, 2))
         self.closed = {}
         self.eviction_requested = 0
         self.group_of, self.priority, self.vector = {}, {}, {}
@@ -232,16 +232,16 @@ class _Walk:
         scheduler = self.scheduler
         match int(self.rng.integers(12)):
             case 0:
-                moves = scheduler.machine_gone(machine)
+                moves = scheduler.remove_machine(machine)
                 self.check(moves)
-                moves = scheduler.machine_up(machine, (10, 12, 2))
+                moves = scheduler.add_machine(machine, (10, 12, 2))
             case 1:
                 self.closed[machine] = not self.closed.get(machine)
                 moves = scheduler.close(machine) if self.closed[machine] else scheduler.open(machine)
             case 2 | 3 | 4 | 5:
                 count = int(self.rng.integers(-3, 12)) if unit else 1
                 change = UnitDemand(unit, count, self.vector[app, unit], self.priority[app, unit])
-                moves = scheduler.wants(app, [change], 0)
+                moves = scheduler.change_requests(app, [change], 0)
             case 6 | 7:
                 before = self.held()
                 moves = scheduler.wake(0)
@@ -251,11 +251,11 @@ class _Walk:
                     scheduler.check()
                 self.check_for_more()
             case _:
-                there = scheduler.on_machine(machine)
+                there = scheduler.list_allocations(machine)
                 if not there:
                     return
                 app, unit, _, held, returning = there[int(self.rng.integers(len(there)))]
-                moves = scheduler.freed(app, unit, machine, returning or held, 0)
+                moves = scheduler.release(app, unit, machine, returning or held, 0)
         self.check(moves)
 
     def held(self):
@@ -272,7 +272,7 @@ class _Walk:
             if move.count > 0:
                 assert not self.closed.get(move.machine), "a closed machine got something"
         capped = {name: group.room for name, group in scheduler.groups.items()}
-        for app, unit, _, _ in scheduler.waiting():
+        for app, unit, _, _ in scheduler.list_waiting():
             shape = scheduler._apps[app].units[unit].shape
             if capped[self.group_of[app]](shape) == 0:
                 continue
@@ -295,13 +295,13 @@ class _Walk:
                     lower = plus(lower, times(self.vector[other, number], left))
             assert not fits(self.vector[app, unit], lower), f"lower priorities could have gone in place of {app}/{unit}"
             if reason[app, unit, machine] == "preempted":
-                waits = [self.priority[a, u] for a, u, _, _ in self.scheduler.waiting()
+                waits = [self.priority[a, u] for a, u, _, _ in self.scheduler.list_waiting()
                          if self.group_of[a] == self.group_of[app]]  # fmt: skip
                 assert max(waits) > mine
 
     def check_for_more(self):
         """No unit still waits without a claim where those of lower priority in its group could go for it."""
-        for app, unit, wanted, _ in self.scheduler.waiting():
+        for app, unit, wanted, _ in self.scheduler.list_waiting():
             context = self.scheduler._apps[app].units[unit]
             if wanted <= sum(context.claimed.values()) or context.group.maximum is not None:
                 continue
@@ -309,7 +309,7 @@ class _Walk:
                 if self.closed.get(machine):
                     continue
                 room, victims = self.scheduler.free(machine), 0
-                for other, number, vector, held, returning in self.scheduler.on_machine(machine):
+                for other, number, vector, held, returning in self.scheduler.list_allocations(machine):
                     mine = self.group_of[other] == self.group_of[app]
                     lower = number and mine and self.priority[other, number] < self.priority[app, unit]
                     room = plus(room, times(vector, returning + (held if lower else 0)))

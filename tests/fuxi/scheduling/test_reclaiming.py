@@ -18,13 +18,13 @@ def _cell(sizes, **config):
     places = [Place(f"m{number}", "r") for number in range(len(sizes))]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(**{"fairness": "drf"} | config))
     for machine, size in enumerate(sizes):
-        scheduler.machine_up(machine, size)
+        scheduler.add_machine(machine, size)
     return scheduler
 
 
 def _wants(scheduler, app, count, vector=(1, 1, 0), priority=0, group="default"):
     scheduler.add_app(app, "somebody", group)
-    return scheduler.wants(app, [UnitDemand(1, count, vector, priority)], 0)
+    return scheduler.change_requests(app, [UnitDemand(1, count, vector, priority)], 0)
 
 
 def _reclaimed(scheduler):
@@ -36,8 +36,8 @@ def _reclaimed(scheduler):
             if move.count < 0:
                 assert move.reason == "fairness"
                 requested[move.app] -= move.count
-                scheduler.freed(move.app, move.unit, move.machine, -move.count, 0)
-                scheduler.wants(move.app, [UnitDemand(move.unit, -move.count)], 0)
+                scheduler.release(move.app, move.unit, move.machine, -move.count, 0)
+                scheduler.change_requests(move.app, [UnitDemand(move.unit, -move.count)], 0)
                 scheduler.check()
     return requested
 
@@ -102,8 +102,8 @@ def test_what_is_reclaimed_stays_until_it_is_given_and_then_goes_to_the_poor():
     assert (request.app, request.count) == ("rich", -4)
     assert _held(scheduler, "rich") == [10]
     assert scheduler.reclaim(0) == []
-    assert scheduler.freed("rich", 1, 0, 1, 0) == []
-    (grant,) = scheduler.freed("rich", 1, 0, 1, 0)
+    assert scheduler.release("rich", 1, 0, 1, 0) == []
+    (grant,) = scheduler.release("rich", 1, 0, 1, 0)
     assert (grant.app, grant.count) == ("poor", 1)
     scheduler.check()
 
@@ -148,4 +148,4 @@ def test_priority_takes_at_once_what_fairness_had_requested():
     moves = [(move.app, move.count, move.reason) for move in scheduler.wake(0)]
     assert moves == [("rich", 5, "fairness"), ("rich", -8, "preempted")]
     scheduler.check()
-    assert [(move.app, move.count) for move in scheduler.freed("rich", 1, 0, 8, 0)] == [("urgent", 8)]
+    assert [(move.app, move.count) for move in scheduler.release("rich", 1, 0, 8, 0)] == [("urgent", 8)]

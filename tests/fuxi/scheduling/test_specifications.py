@@ -61,7 +61,7 @@ def test_no_victim_is_unnecessary_and_the_request_then_starts(setting):
         count = state.draw.randint(1, 5)
         moves = state.request(job, count) + state.scheduler.wake(0)
         victims = state.list_victims(moves)
-        served = count - sum(request.unclaimed for request in state.scheduler.standing().waiting())
+        served = count - sum(request.unclaimed for request in state.scheduler.inspect().list_waiting())
         assert state.count_slots(job, victims) >= served, seed
         assert job.gang is None or served in (0, count), seed
         for victim in victims:
@@ -115,7 +115,7 @@ def test_several_requests_all_get_what_was_claimed_for_them():
             state.request(state.add_job(group, state.draw.randint(1, 3)), state.draw.randint(1, 3))
         state.scheduler.hold(False)
         moves = state.scheduler.wake(0)
-        claims = {request.app: request.wanted - request.unclaimed for request in state.scheduler.standing().waiting()}
+        claims = {request.app: request.wanted - request.unclaimed for request in state.scheduler.inspect().list_waiting()}
         granted = state.end_victims(moves)
         assert all(granted[app] >= count for app, count in claims.items()), seed
         evaluated += sum(map(bool, claims.values())) > 1
@@ -167,13 +167,13 @@ def test_each_group_gets_its_minimum_and_borrows_up_to_its_maximum():
         scheduler = build_scheduler(4, (25_000, 0, 0), groups=groups)
         for name, demand in demands.items():
             scheduler.add_app(name, "user", name)
-            scheduler.wants(name, [UnitDemand(1, demand, (1000, 0, 0), draw.randrange(3))], 0)
+            scheduler.change_requests(name, [UnitDemand(1, demand, (1000, 0, 0), draw.randrange(3))], 0)
         guaranteed = {name: min(demands[name], minimums[name]) for name in demands}
         owed = sum(max(0, guaranteed[name] - sum(scheduler.holdings(name).values())) for name in demands)
         moves = scheduler.wake(0)
         assert -sum(move.count for move in moves) == owed, seed
         for move in moves:
-            scheduler.freed(move.app, 1, move.machine, -move.count, 0)
+            scheduler.release(move.app, 1, move.machine, -move.count, 0)
         held = {name: sum(scheduler.holdings(name).values()) for name in demands}
         assert all(guaranteed[name] <= held[name] <= maximums[name] for name in demands), seed
         assert sum(held.values()) == min(100, sum(min(demands[name], maximums[name]) for name in demands)), seed
@@ -187,7 +187,7 @@ def test_a_reservation_is_for_the_earliest_start_and_withholds_just_enough():
         count = state.draw.randint(1, 6)
         if state.request(job, count):
             continue
-        *units, gang = state.scheduler.standing().units()
+        *units, gang = state.scheduler.inspect().units()
         accounting = state.scheduler._accounting
 
         drained = plan_by_draining(accounting, gang, count, ())

@@ -50,7 +50,7 @@ class Harness:
 
     def read(self, _: str, __: str, got: Callable[[Answer], object]) -> None:
         self.reads.append(self.sim.now // MILLISECOND)
-        got(Answer(1, self.table.encoded()) if self.table is not None else Answer(1, error="no-node"))
+        got(Answer(1, self.table.encode()) if self.table is not None else Answer(1, error="no-node"))
 
     def query(self, within_s: int) -> None:
         done = lambda answered, tries: self.ended.append(  # noqa: E731

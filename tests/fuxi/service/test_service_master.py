@@ -12,7 +12,7 @@ from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.service.hotspot import HotLimits, Merge, Move, PartitionView, Split, SplitOrMove, WorkerView
 from feitian_sim.fuxi.service.messages import Holds, PartitionLoad, Renew
 from feitian_sim.fuxi.service.service_master import ServiceMaster
-from feitian_sim.fuxi.service.table import Partition, Routes, Table, decoded, integer_key, new_table
+from feitian_sim.fuxi.service.table import Partition, Routes, Table, decode_table, integer_key, new_table
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
 
@@ -70,11 +70,11 @@ class World:
                 if order.worker not in self.deaf:
                     rows = {row.partition: row.token for row in order.rows}
                     self.has[order.worker] = (self.core.assignment.attempt, order.number, rows)
-                    self.core.partitions_reported(order.worker, self.holds(order.worker), self.now_ns)
+                    self.core.on_partitions_reported(order.worker, self.holds(order.worker), self.now_ns)
             if self.core.assignment.dirty:
                 self.file = self.core.assignment.start_save()
                 assert not _problems(self.file)
-                self.core.saved(self.now_ns)
+                self.core.on_table_saved(self.now_ns)
             elif not effects.holds and not effects.assigns and not effects.starts:
                 return held
 
@@ -130,8 +130,8 @@ def _problems(table: Table) -> list[str]:
 def test_a_table_is_its_bytes_and_says_where_it_is_wrong() -> None:
     table = new_table([b"", b"\x00", b"a", b"aa"], 1)
     table = replace(table, partitions=(*table.partitions[:3], replace(table.partitions[3], parents=(7, 8))))
-    assert decoded(table.encoded()) == table
-    assert len(table.encoded()) < table.size_bytes
+    assert decode_table(table.encode()) == table
+    assert len(table.encode()) < table.size_bytes
     assert not _problems(table)
     assert [Routes(table.partitions).of(key).number for key in (b"", b"\x00", b"Z", b"a", b"a\xff", b"aa", b"b")] == [
         1, 2, 2, 3, 4, 4, 4,
@@ -184,7 +184,7 @@ def test_nobody_is_notified_of_what_the_file_does_not_say() -> None:
     assert len(effects.moved) == 6
     assert all(not order.rows for order in effects.holds)
     core.assignment.start_save()
-    core.saved(0)
+    core.on_table_saved(0)
     assert sum(len(order.rows) for order in core.take_effects().holds) == 6
 
 
@@ -333,7 +333,7 @@ def test_a_worker_of_a_lost_machine_keeps_its_partitions_until_it_confirms_its_d
         Holds(earlier.attempt - 1, dismissal.number, ()),
     ]
     for holds in unconfirmed:
-        world.core.partitions_reported(first, holds, world.now_ns)
+        world.core.on_partitions_reported(first, holds, world.now_ns)
         world.act()
         assert len(world.owners()[first]) == 2
     world.core.hold_again(first, dismissal.number, world.now_ns)
@@ -362,9 +362,9 @@ def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     assert not effects.revoked
     for order in effects.holds:
         world.has[order.worker] = (1, order.number, {row.partition: row.token for row in order.rows})
-        world.core.partitions_reported(order.worker, world.holds(order.worker), world.now_ns)
+        world.core.on_partitions_reported(order.worker, world.holds(order.worker), world.now_ns)
     world.file = world.core.assignment.start_save()
-    world.core.saved(world.now_ns)
+    world.core.on_table_saved(world.now_ns)
     effects = world.core.take_effects()
     # The Tubo expects the end of one that was taken back; the unit of one that was asked back is given back.
     assert (effects.revoked, effects.stops) == (
@@ -418,16 +418,16 @@ def test_a_partition_keeps_its_parents_until_it_is_served_and_then_their_folder_
     world.core._settling.clear()
     world.core.split(row, integer_key(30), world.now_ns)
     world.file = world.core.assignment.start_save()
-    world.core.saved(world.now_ns)
+    world.core.on_table_saved(world.now_ns)
     (order,) = world.core.take_effects().holds
     assert [row.parents for row in order.rows] == [(), (1,), (1,)]
     has = tuple((row.partition, row.token) for row in order.rows)
     unneeded = []
     for loading in ((7, 8), (8,), ()):
-        world.core.partitions_reported(first, Holds(1, order.number, has, loading), world.now_ns)
+        world.core.on_partitions_reported(first, Holds(1, order.number, has, loading), world.now_ns)
         if world.core.assignment.dirty:
             world.file = world.core.assignment.start_save()
-            world.core.saved(world.now_ns)
+            world.core.on_table_saved(world.now_ns)
         unneeded.append(world.core.take_effects().unneeded)
     assert unneeded == [[], [], [1]]
 
@@ -438,7 +438,7 @@ def test_a_partition_that_a_worker_had_to_drop_gets_a_new_token() -> None:
     (row, *_) = world.file.partitions
     attempt, number, rows = world.has[first]
     del rows[row.number]
-    world.core.partitions_reported(
+    world.core.on_partitions_reported(
         first, Holds(attempt, number, tuple(rows.items()), (), ((row.number, row.token),)), world.now_ns
     )
     world.act()
@@ -530,7 +530,7 @@ def test_a_revocation_that_the_tubo_has_enforced_revokes_no_second_worker(is_lat
     core.workers_gone(M[0], [core.pool.on(M[0], 0)[0].number], "revoked", 0)
     if is_late:
         core.taken_back(0, M[0], 1, 0)
-        assert core.pool.staying(0) == 2
+        assert core.pool.count_staying(0) == 2
     assert [worker.revoked for worker in core.pool.workers.values()] == [False, False]
     core.taken_back(0, M[0], 1, 0)
     assert sum(worker.revoked for worker in core.pool.workers.values()) == 1

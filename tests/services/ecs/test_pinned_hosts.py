@@ -41,7 +41,7 @@ def test_only_unpinned_workers_are_replaced_elsewhere():
     pool.pins[0] = {"home": 1}
     pool.want()
     assert pool.accepted == [()]
-    pool.granted(0, "spare", 2)
+    pool.on_granted(0, "spare", 2)
     pool.want()
     assert pool.effects.unused == {("spare", 0): 1}
     assert pool.accepted == [("home",)]
@@ -53,9 +53,9 @@ def test_only_unpinned_workers_are_replaced_elsewhere():
 
 def test_a_worker_that_was_replaced_before_its_pin_arrived_moves_back():
     pool = WorkerPool([1], attempt=1)
-    pool.granted(0, "spare", 1)
+    pool.on_granted(0, "spare", 1)
     pool.pins[0] = {"home": 1}
     pool.want()
-    pool.granted(0, "home", 1)
+    pool.on_granted(0, "home", 1)
     pool.want()
     assert [worker.machine for worker in pool.workers.values() if not worker.draining] == ["home"]

@@ -171,12 +171,12 @@ class BruteForce:
 
     # Events
 
-    def machine_up(self, machine, capacity):
+    def add_machine(self, machine, capacity):
         self.capacity[machine] = capacity
         self.offer(machine)
         return self.answer()
 
-    def machine_gone(self, machine):
+    def remove_machine(self, machine):
         self.capacity.pop(machine, None)
         lost = {}
         for unit in self.units.values():
@@ -190,7 +190,7 @@ class BruteForce:
         self.offer(machine)
         return self.answer()
 
-    def wants(self, app, changes, now):
+    def change_requests(self, app, changes, now):
         units = []
         for number, wanted, vector, priority, wishes, rack_wishes, avoid in changes:
             unit = self.units.get((app, number))
@@ -217,7 +217,7 @@ class BruteForce:
                 pass
         return self.answer()
 
-    def freed(self, app, number, machine, count):
+    def release(self, app, number, machine, count):
         unit = self.units[app, number]
         unit.held[machine] -= count
         if not unit.held[machine]:

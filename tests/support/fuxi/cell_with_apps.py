@@ -377,11 +377,11 @@ class Cell:
                 continue
             counted = {
                 (app, unit): (held, returning)
-                for app, unit, _, held, returning in scheduler.on_machine(host.machine.index)
+                for app, unit, _, held, returning in scheduler.list_allocations(host.machine.index)
                 if held or returning
             }
             there = {
-                (holding.app, holding.unit): (holding.allowed, holding.returning) for holding in host.table.running()
+                (holding.app, holding.unit): (holding.allowed, holding.returning) for holding in host.table.list_running()
             }
             assert counted == there, host.machine.name
 

@@ -38,7 +38,7 @@ class PlainJobCell:
         """See JobAcceptor."""
         return (24_000, 90 * GB, 0)
 
-    def known_apps(self) -> dict[str, None]:
+    def get_known_apps(self) -> dict[str, None]:
         """See JobAcceptor."""
         return self.known
 

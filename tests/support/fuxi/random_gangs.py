@@ -81,7 +81,7 @@ class RandomGangs:
             due_ns = self._scheduler.next_wait_ns
             if due_ns is not None and due_ns < self._events[0][0]:
                 self._now_ns = max(self._now_ns, due_ns)
-                self._apply(self._scheduler.waited(self._now_ns))
+                self._apply(self._scheduler.on_wait_expired(self._now_ns))
             else:
                 self._now_ns, _, action, args = heappop(self._events)
                 action(*args)
@@ -127,7 +127,7 @@ class RandomGangs:
             self._stop(job, worker)
         if delta := job.left - len(job.workers) - job.wanted:
             job.wanted += delta
-            self._apply(self._scheduler.wants(job.name, [self._demand(job, delta)], self._now_ns))
+            self._apply(self._scheduler.change_requests(job.name, [self._demand(job, delta)], self._now_ns))
 
     def _finish(self, job: _Job, worker: int) -> None:
         if worker in job.workers and job.master is None:
@@ -156,7 +156,7 @@ class RandomGangs:
     def _freed(self, number: int) -> None:
         if number in self._ending:
             job, unit, machine = self._ending.pop(number)
-            self._apply(self._scheduler.freed(job.name, unit, machine, 1, self._now_ns))
+            self._apply(self._scheduler.release(job.name, unit, machine, 1, self._now_ns))
 
     def _apply(self, moves: list[Move]) -> None:
         self._scheduler.check()
@@ -182,9 +182,9 @@ class RandomGangs:
             job.wanted -= workers
 
     def _adjust(self) -> None:
-        before = {request.app: request.unclaimed for request in self._scheduler.standing().waiting()}
+        before = {request.app: request.unclaimed for request in self._scheduler.inspect().list_waiting()}
         moves = self._scheduler.wake(self._now_ns)
-        after = {request.app: request.unclaimed for request in self._scheduler.standing().waiting()}
+        after = {request.app: request.unclaimed for request in self._scheduler.inspect().list_waiting()}
         assert before != after or all(move.reason == "fairness" for move in moves), "a preemption made no room"
         self._apply(moves)
         self._apply(self._scheduler.reclaim(self._now_ns))
@@ -216,14 +216,14 @@ class RandomGangs:
         for job in self._jobs.values():
             job.workers = {worker: at for worker, at in job.workers.items() if at != machine}
             self._after(0.01, self._reconcile, job)
-        self._apply(self._scheduler.machine_gone(machine))
+        self._apply(self._scheduler.remove_machine(machine))
         for job in orphans:
             self._restart_master(job)
         self._after(self._draw.uniform(1, 20), self._restore, machine)
 
     def _restore(self, machine: int) -> None:
         self._down.remove(machine)
-        self._apply(self._scheduler.machine_up(machine, _CAPACITIES[machine]))
+        self._apply(self._scheduler.add_machine(machine, _CAPACITIES[machine]))
 
     def _close(self) -> None:
         machine = self._draw.randrange(len(_PLACES))
@@ -241,7 +241,7 @@ class RandomGangs:
             machine = job.master
             job.master, job.wanted = None, 0
             self._apply(self._scheduler.register(job.name, [], self._now_ns))
-            self._apply(self._scheduler.freed(job.name, 0, machine, 1, self._now_ns))
+            self._apply(self._scheduler.release(job.name, 0, machine, 1, self._now_ns))
             self._restart_master(job)
 
     def _restart_master(self, job: _Job) -> None:
@@ -273,5 +273,5 @@ class RandomGangs:
                 continue
             for (job, unit, _), there in Counter(process for process in processes if process[2] == report).items():
                 scheduler.adopt(job.name, unit, report, there, job.vector if unit else _MASTER)
-            self._apply(scheduler.machine_up(report, _CAPACITIES[report]))
+            self._apply(scheduler.add_machine(report, _CAPACITIES[report]))
         self._apply(scheduler.hold(False))

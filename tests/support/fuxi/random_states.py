@@ -56,7 +56,7 @@ def build_scheduler(machines: int, capacity: Vector = CAPACITY, **config) -> Sch
     places = [Place(f"m{number}", "r") for number in range(machines)]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(**config))
     for machine in range(machines):
-        scheduler.machine_up(machine, capacity)
+        scheduler.add_machine(machine, capacity)
     check_preemptions(scheduler)
     return scheduler
 
@@ -83,7 +83,9 @@ class RandomState:
         return job
 
     def request(self, job: Job, count: int) -> list[Move]:
-        return self.scheduler.wants(job.name, [UnitDemand(1, count, job.vector, job.priority, gang=job.gang)], 0)
+        return self.scheduler.change_requests(
+            job.name, [UnitDemand(1, count, job.vector, job.priority, gang=job.gang)], 0
+        )
 
     def _place(self, job: Job) -> None:
         self.request(job, 0)
@@ -141,7 +143,7 @@ class RandomState:
         for app, count in Counter(move.app for move in ending).items():
             later += self.request(self.jobs[app], count)
         for move in ending:
-            later += self.scheduler.freed(move.app, 1, move.machine, 1, 0)
-            later += self.scheduler.waited(0)
+            later += self.scheduler.release(move.app, 1, move.machine, 1, 0)
+            later += self.scheduler.on_wait_expired(0)
         self.scheduler.check()
         return Counter(move.app for move in later for _ in range(move.count))

@@ -64,13 +64,13 @@ class SchedulerPair:
     def same_books(self):
         for machine in range(len(RACKS)):
             assert self.fast.free(machine) == self.slow.free(machine)
-        waiting = {(app, unit): wanted for app, unit, wanted, _ in self.fast.waiting()}
+        waiting = {(app, unit): wanted for app, unit, wanted, _ in self.fast.list_waiting()}
         assert waiting == {key: unit.wanted for key, unit in self.slow.units.items() if unit.wanted}
         for app in APPS:
             held = {(u.number, m): n for u in self.slow.units.values() if u.app == app for m, n in u.held.items()}
             assert self.fast.holdings(app) == held
 
-    def wants(self, app, changes):
+    def change_requests(self, app, changes):
         """``changes``: (unit, wanted, priority, machine wishes, rack wishes, avoid or None)."""
         reported, plain = [], []
         self.report(app)
@@ -81,24 +81,24 @@ class SchedulerPair:
             names = None if avoid is None else tuple(f"m{place}" for place in avoid)
             reported.append(UnitDemand(number, wanted, vector, priority, tuple(preferences), names))
             plain.append((number, wanted, vector, priority, wishes, rack_wishes, None if avoid is None else tuple(avoid)))
-        self.same(self.fast.wants(app, reported, self.now), self.slow.wants(app, plain, self.now))
+        self.same(self.fast.change_requests(app, reported, self.now), self.slow.change_requests(app, plain, self.now))
 
-    def freed(self, pick, share):
+    def release(self, pick, share):
         """A part of what somebody holds; ``pick`` and ``share`` say of whom and which part."""
         held = [(unit, machine) for unit in self.slow.units.values() for machine in unit.held]
         if not held:
             return
         unit, machine = held[pick % len(held)]
         count = max(1, unit.held[machine] // share)
-        fast = self.fast.freed(unit.app, unit.number, machine, count, self.now)
-        self.same(fast, self.slow.freed(unit.app, unit.number, machine, count))
+        fast = self.fast.release(unit.app, unit.number, machine, count, self.now)
+        self.same(fast, self.slow.release(unit.app, unit.number, machine, count))
 
-    def machine_gone(self, machine):
-        self.same(self.fast.machine_gone(machine), self.slow.machine_gone(machine))
+    def remove_machine(self, machine):
+        self.same(self.fast.remove_machine(machine), self.slow.remove_machine(machine))
 
-    def machine_up(self, machine, capacity):
+    def add_machine(self, machine, capacity):
         if machine not in self.slow.capacity:
-            self.same(self.fast.machine_up(machine, capacity), self.slow.machine_up(machine, capacity))
+            self.same(self.fast.add_machine(machine, capacity), self.slow.add_machine(machine, capacity))
 
     def close(self, machine, closed):
         fast = self.fast.close(machine) if closed else self.fast.open(machine)
@@ -112,7 +112,7 @@ class SchedulerPair:
         self.same(self.fast.remove_app(app), self.slow.remove_app(app))
         for unit in [unit for unit in self.slow.units.values() if unit.app == app]:
             for machine, count in list(unit.held.items()):
-                fast = self.fast.freed(app, unit.number, machine, count, self.now)
-                self.same(fast, self.slow.freed(app, unit.number, machine, count))
+                fast = self.fast.release(app, unit.number, machine, count, self.now)
+                self.same(fast, self.slow.release(app, unit.number, machine, count))
             del self.slow.units[app, unit.number]
         self.add(app)

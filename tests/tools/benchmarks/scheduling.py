@@ -56,7 +56,7 @@ def _cell(machines: int, fairness: str = "fifo") -> Scheduler:
     places = [Place(f"m{number}", f"r{number // 40}") for number in range(machines)]
     scheduler = Scheduler(places, Dimensions(), ScheduleConfig(fairness=fairness))
     for machine in range(machines):
-        scheduler.machine_up(machine, CAPACITY)
+        scheduler.add_machine(machine, CAPACITY)
     return scheduler
 
 
@@ -68,12 +68,12 @@ def _freed(machines: int, shapes: tuple[tuple[int, int, int], ...], fairness: st
     for job in range(JOBS):
         scheduler.add_app(f"job{job}", "somebody", submitted_ns=job)
         vector = shapes[job % len(shapes)]
-        for move in scheduler.wants(f"job{job}", [UnitDemand(1, requested, vector)], job):
+        for move in scheduler.change_requests(f"job{job}", [UnitDemand(1, requested, vector)], job):
             running += [(move.app, move.machine)] * move.count
     # Those that came first have all that they want: a thousand more wait behind the rest.
     for job in range(JOBS, 2 * JOBS):
         scheduler.add_app(f"job{job}", "somebody", submitted_ns=job)
-        scheduler.wants(f"job{job}", [UnitDemand(1, 10**6, shapes[job % len(shapes)])], job)
+        scheduler.change_requests(f"job{job}", [UnitDemand(1, 10**6, shapes[job % len(shapes)])], job)
     stream = Stream(2)
     taken = []
     for now in range(DECISIONS):
@@ -82,7 +82,7 @@ def _freed(machines: int, shapes: tuple[tuple[int, int, int], ...], fairness: st
         running[place] = running[-1]
         running.pop()
         started = process_time_ns()
-        moves = scheduler.freed(app, 1, machine, 1, now)
+        moves = scheduler.release(app, 1, machine, 1, now)
         taken.append((process_time_ns() - started) / 1000)
         for move in moves:
             running += [(move.app, move.machine)] * move.count
@@ -96,7 +96,7 @@ def _filling(machines: int) -> float:
     started = process_time()
     for job in range(JOBS // 10):
         scheduler.add_app(f"job{job}", "somebody")
-        grants += len(scheduler.wants(f"job{job}", [UnitDemand(1, 3000, ONE_SHAPE[0])], job))
+        grants += len(scheduler.change_requests(f"job{job}", [UnitDemand(1, 3000, ONE_SHAPE[0])], job))
     return (process_time() - started) / grants * 1e6
 
 

@@ -9,13 +9,13 @@ from collections.abc import Mapping
 from types import MappingProxyType
 
 from feitian_sim.fuxi.scheduler.machine_choice.pack import PackChoice
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, chosen
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, ask_policy
 from feitian_sim.fuxi.scheduler.machine_choice.random import RandomChoice
 from feitian_sim.fuxi.scheduler.machine_choice.round_robin import RoundRobinChoice
 from feitian_sim.fuxi.scheduler.machine_choice.spread import SpreadChoice
 from feitian_sim.fuxi.scheduler.machine_choice.two_choices import TwoChoicesChoice
 
-__all__ = ["MACHINE_CHOICES", "Cluster", "MachineChoice", "chosen"]
+__all__ = ["MACHINE_CHOICES", "Cluster", "MachineChoice", "ask_policy"]
 
 MACHINE_CHOICES: Mapping[str, type[MachineChoice]] = MappingProxyType(
     {

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.free_index import Shape
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, draw_machine
 
 
 class PackChoice(MachineChoice):
@@ -22,5 +22,5 @@ class PackChoice(MachineChoice):
             fullest = candidates & level
             if fullest:
                 has_latest = cluster.latest >= 0 and fullest >> cluster.latest & 1
-                return cluster.latest if has_latest else drawn_machine(fullest, cluster.stream)
+                return cluster.latest if has_latest else draw_machine(fullest, cluster.stream)
         raise AssertionError("every machine is on a level")

@@ -44,13 +44,13 @@ class MachineChoice(StrictModel):
         return fit
 
 
-def drawn_machine(machines: int, stream: Stream) -> int:
+def draw_machine(machines: int, stream: Stream) -> int:
     """Return a machine drawn uniformly at random from a non-empty bit set."""
     rank = stream.integer(machines.bit_count())
     return bisect_left(range(machines.bit_length()), -rank, key=lambda machine: -(machines >> machine + 1).bit_count())
 
 
-def chosen(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shape) -> int:
+def ask_policy(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shape) -> int:
     """Call ``policy.choose`` and return its result. Raises ScenarioError if the result is not a candidate."""
     machine = policy.choose(cluster, candidates, shape)
     if machine < 0 or not candidates >> machine & 1:

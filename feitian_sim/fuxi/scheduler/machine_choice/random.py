@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Literal
 
 from feitian_sim.fuxi.scheduler.free_index import Shape
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, draw_machine
 
 
 class RandomChoice(MachineChoice):
@@ -18,7 +18,7 @@ class RandomChoice(MachineChoice):
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
         """Return a random machine from ``candidates``."""
-        return drawn_machine(candidates, cluster.stream)
+        return draw_machine(candidates, cluster.stream)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
         """Return 1, so that a new machine is chosen for every process."""

@@ -7,7 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from feitian_sim.fuxi.scheduler.free_index import Shape
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, draw_machine
 
 
 class TwoChoicesChoice(MachineChoice):
@@ -28,7 +28,7 @@ class TwoChoicesChoice(MachineChoice):
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
         """Draw ``choices`` random candidates and return the emptiest; the first one drawn wins a tie."""
-        drawn = [drawn_machine(candidates, cluster.stream) for _ in range(self.choices)]
+        drawn = [draw_machine(candidates, cluster.stream) for _ in range(self.choices)]
         return max(drawn, key=cluster.index.level)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:

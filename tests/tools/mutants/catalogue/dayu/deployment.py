@@ -37,7 +37,7 @@ def _not_in_the_log(patch: Patch, hit: Hit) -> None:
 def _gates_do_not_wait(patch: Patch, hit: Hit) -> None:
     def passed(self: Controller, rollout: Any) -> None:
         hit()
-        self._pass(rollout, rollout.place, requested=False)
+        self._pass_gate(rollout, rollout.place, requested=False)
 
     patch.setattr(Controller, "_soak", passed)
 
@@ -75,7 +75,7 @@ def _the_dead_count(patch: Patch, hit: Hit) -> None:
 
 
 def _the_absent_keep_the_bad_version(patch: Patch, hit: Hit) -> None:
-    rollback = Database._rollback_batches
+    rollback = Database._plan_rollback
 
     def without(self: Database, rollout: Any) -> Any:
         found = []
@@ -87,17 +87,17 @@ def _the_absent_keep_the_bad_version(patch: Patch, hit: Hit) -> None:
                 found.append(replace(batch, machines=there, count=len(there)))
         return tuple(found)
 
-    patch.setattr(Database, "_rollback_batches", without)
+    patch.setattr(Database, "_plan_rollback", without)
 
 
 def _back_in_the_order_of_the_way_there(patch: Patch, hit: Hit) -> None:
-    rollback = Database._rollback_batches
+    rollback = Database._plan_rollback
 
     def forwards(self: Database, rollout: Any) -> Any:
         hit()
         return rollback(self, rollout)[::-1]
 
-    patch.setattr(Database, "_rollback_batches", forwards)
+    patch.setattr(Database, "_plan_rollback", forwards)
 
 
 def _done_again(patch: Patch, hit: Hit) -> None:
@@ -124,7 +124,7 @@ def _needs_do_not_count(patch: Patch, hit: Hit) -> None:
 def _failures_pass(patch: Patch, hit: Hit) -> None:
     def passed(self: Controller, rollout: Any) -> None:
         hit()
-        self._pass(rollout, rollout.place, requested=False)
+        self._pass_gate(rollout, rollout.place, requested=False)
 
     patch.setattr(Controller, "_evaluate_failures", passed)
 
@@ -137,7 +137,9 @@ def _orders_are_forgotten_when_taken_back(patch: Patch, hit: Hit) -> None:
         for machine in tuple(self._missing):
             # What it ran before is taken for what it runs.
             left = tuple(
-                role for role in self._missing[machine] if self.wanted(machine, role) != self.installed(machine, role)
+                role
+                for role in self._missing[machine]
+                if self.get_desired(machine, role) != self.get_installed(machine, role)
             )
             if left != self._missing[machine]:
                 hit()
@@ -150,13 +152,13 @@ def _orders_are_forgotten_when_taken_back(patch: Patch, hit: Hit) -> None:
 
 
 def _only_the_last_goes_back(patch: Patch, hit: Hit) -> None:
-    rollback = Database._rollback_batches
+    rollback = Database._plan_rollback
 
     def last(self: Database, rollout: Any) -> Any:
         hit()
         return rollback(self, rollout)[:1]
 
-    patch.setattr(Database, "_rollback_batches", last)
+    patch.setattr(Database, "_plan_rollback", last)
 
 
 def _what_runs_is_new(patch: Patch, hit: Hit) -> None:

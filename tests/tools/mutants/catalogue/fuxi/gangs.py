@@ -27,7 +27,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("FX-43", "a gang is backfilled although it ends after the shadow time", "generic", ("FX26",),
        edit(Backfill._backfill_gangs, "0 < gang.estimate_ns <= shadow_ns - now_ns", "0 < gang.estimate_ns"), _GANGS),
     _m("FX-44", "a gang loses its place in the queue in a failover or when it starts again", "generic", ("FX26",),
-       edit(Unit.waits_since, "app.submitted_ns if self.is_gang else now_ns", "now_ns"), _GANGS),
+       edit(Unit.start_waiting, "app.submitted_ns if self.is_gang else now_ns", "now_ns"), _GANGS),
     _m("FX-45", "nothing is withheld for a request whose start time is unknown", "generic", ("FX26",),
        edit(plan_by_draining, "Reservation(withheld)", "Reservation({})"), _GANGS),
     _m("FX-46", "the limit on masters does not count the one that is to be admitted", "generic", ("FX27",),

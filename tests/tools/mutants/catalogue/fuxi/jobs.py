@@ -62,7 +62,7 @@ def _empty_until_notified(patch: Patch, hit: Hit) -> None:
 
 
 def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
-    ended = Applications.master_ended
+    ended = Applications.on_master_ended
 
     def reported(self: Applications, name: str, attempt: int, reason: str, now_ns: int) -> None:
         context = self._context
@@ -72,7 +72,7 @@ def _workers_go_with_their_master(patch: Patch, hit: Hit) -> None:
                 self.order_end(machine, name)
         ended(self, name, attempt, reason, now_ns)
 
-    patch.setattr(Applications, "master_ended", reported)
+    patch.setattr(Applications, "on_master_ended", reported)
 
 
 def _no_maximum(patch: Patch, hit: Hit) -> None:
@@ -110,7 +110,7 @@ def _offered_to_nobody(patch: Patch, hit: Hit) -> None:
         hit()
         self._accounting.show(machine)
 
-    patch.setattr(Granting, "freed", freed)
+    patch.setattr(Granting, "mark_changed", freed)
 
 
 def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
@@ -126,7 +126,7 @@ def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
 
 
 def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
-    updates, gone = Machines.updates, Accounting.gone
+    updates, gone = Machines.on_updates, Accounting.free_exited
 
     def reported(self: Machines, ticket: int, message: Any, now_ns: int) -> None:
         machine = self._context.machines[self._context.index[message.machine]]
@@ -142,12 +142,12 @@ def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
             self.take(unit, machine, went - count)
         return count
 
-    patch.setattr(Machines, "updates", reported)
-    patch.setattr(Accounting, "gone", counted)
+    patch.setattr(Machines, "on_updates", reported)
+    patch.setattr(Accounting, "free_exited", counted)
 
 
 def _oldest_goes_first(patch: Patch, hit: Hit) -> None:
-    in_order = Preemption._in_order
+    in_order = Preemption._order_victims
 
     def by_age(self: Preemption, unit: Any, machine: Any, reason: Any) -> list[Any]:
         victims = in_order(self, unit, machine, reason)
@@ -156,7 +156,7 @@ def _oldest_goes_first(patch: Patch, hit: Hit) -> None:
         place = {other: arrival for arrival, other in enumerate(machine.units)}
         return sorted(victims, key=place.__getitem__)
 
-    patch.setattr(Preemption, "_in_order", by_age)
+    patch.setattr(Preemption, "_order_victims", by_age)
     # Priorities are not looked at here either.
     edit(VictimSearch.choose, " if other.priority <= priority", "")(patch, lambda: None)
     edit(VictimSearch.compute_cost, "other.priority for", "0 for")(patch, lambda: None)
@@ -174,7 +174,7 @@ def _free_when_evicted(patch: Patch, hit: Hit) -> None:
         end(self, process, reason)
         if goes:
             hit()
-            self.updates.freed(process.unit, 1, "stopped")
+            self.updates.queue_freed(process.unit, 1, "stopped")
             process.ready_ns = -1
 
     def released(self: Tubo, process: Process, reason: str) -> None:
@@ -182,7 +182,7 @@ def _free_when_evicted(patch: Patch, hit: Hit) -> None:
             release(self, process, reason)
             return
         with Patch.context() as silent:
-            silent.setattr(self.updates, "freed", _nothing)
+            silent.setattr(self.updates, "queue_freed", _nothing)
             release(self, process, reason)
 
     patch.setattr(Tubo, "_end_process", ended)
@@ -220,14 +220,14 @@ def _started_without_leave(patch: Patch, hit: Hit) -> None:
 
 
 def _memory_unseen(patch: Patch, hit: Hit) -> None:
-    found = Deadlines.found
+    found = Deadlines.take_detected
 
     def none(self: Deadlines, now_ns: int) -> list[WorkerProcess]:
         for _ in found(self, now_ns):
             hit()
         return []
 
-    patch.setattr(Deadlines, "found", none)
+    patch.setattr(Deadlines, "take_detected", none)
 
 
 # Jobs
@@ -338,7 +338,7 @@ def _half_of_the_work(patch: Patch, hit: Hit) -> None:
 
 
 def _kept_by_who_borrows(patch: Patch, hit: Hit) -> None:
-    rights = Preemption._rights
+    rights = Preemption._list_rights
 
     def by_priority_alone(self: Preemption, unit: Any) -> Any:
         for reason in rights(self, unit):
@@ -347,7 +347,7 @@ def _kept_by_who_borrows(patch: Patch, hit: Hit) -> None:
             else:
                 yield reason
 
-    patch.setattr(Preemption, "_rights", by_priority_alone)
+    patch.setattr(Preemption, "_list_rights", by_priority_alone)
 
 
 def _preemption_is_a_failure(patch: Patch, hit: Hit) -> None:

@@ -95,7 +95,9 @@ def _recovered_twice(patch: Patch, hit: Hit) -> None:
         for number in started.pop(id(self), ()):
             row = self.assignment.rows.get(number)
             others = [
-                candidate for candidate in self._candidates(now_ns) if row is not None and candidate.number != row.worker
+                candidate
+                for candidate in self._list_candidates(now_ns)
+                if row is not None and candidate.number != row.worker
             ]
             if row is not None and self.assignment.is_settled(number) and others:
                 hit()

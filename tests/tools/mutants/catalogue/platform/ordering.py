@@ -14,7 +14,9 @@ _FOUND = "found here, unplanted"
 
 _exits_before_starts = together(
     edit(
-        Machines.updates, "in message.masters:", "in sorted(message.masters, key=lambda it: type(it) is not MasterExit):"
+        Machines.on_updates,
+        "in message.masters:",
+        "in sorted(message.masters, key=lambda it: type(it) is not MasterExit):",
     ),
     edit(AppState.is_outdated, " or attempt <= self.ended_attempt", ""),
 )
