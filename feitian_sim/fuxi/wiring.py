@@ -137,7 +137,7 @@ class FuxiCell:
     def measure_cost(self) -> dict[str, int]:
         """Count the units that the FuxiMaster has granted, and the worker processes."""
         term, indexes = self.active_master.term, [host.machine.index for host in self.machines]
-        granted = [] if term is None else map(term.core.context.scheduler.on_machine, indexes)
+        granted = [] if term is None else map(term.core.context.scheduler.list_allocations, indexes)
         grants = sum(held + returning for units in granted for *_, held, returning in units)
         return {"grants": grants, "workers": sum(len(app.workers) for host in self.machines for app in host.table.live)}
 

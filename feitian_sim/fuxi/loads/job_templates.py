@@ -102,7 +102,7 @@ class PaperJob(_Shape):
             "map": {"time": time, "output": {"bytes": left}, **self._instances(self.maps), **self._worker(name)},
             "reduce": {"time": time, "after": "map", **self._instances(self.reduces), **self._worker(name)},
         }
-        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._whose()})
+        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._describe_owner()})
 
     def _time(self, mean_ns: int) -> str | dict[str, Any]:
         """Return an instance duration with mean ``mean_ns``, in job-description syntax."""
@@ -179,7 +179,7 @@ class SortJob(_Shape):
                 **common,
             },
         }
-        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._whose()})
+        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._describe_owner()})
 
 
 class JobFile(StrictModel):

@@ -1,8 +1,8 @@
 """The state shared by the FuxiMaster's components, and the conversion of scheduler moves to messages.
 
 A move is a grant or revocation decided by the scheduler. Each move goes into two outboxes. The machine's Tubo learns
-which processes it may run, and the application master learns which resources it holds. :meth:`MasterContext.take_messages`
-flushes the outboxes once per simulated timestamp.
+which processes it may run, and the application master learns which resources it holds.
+:meth:`MasterContext.take_messages` flushes the outboxes once per simulated timestamp.
 """
 
 from __future__ import annotations

@@ -58,7 +58,7 @@ class Emit:
 
 @record
 class WatchLock:
-    """Effect: watch a service's lock; ``Master.lock_lost`` is called if this attempt of its master has no file there.
+    """Effect: watch a service's lock; ``Master.on_lock_lost`` is called if this master attempt has no file there.
 
     ``grace_ns``: the time that the attempt has to create its file.
     """

@@ -104,9 +104,14 @@ class LeaderTerm:
         self._flushing = False
         self._reported_ready = False
         self._wake: Timer | None = None
-        self._waited: Timer | None = None
-        self._waited_ns = 0
-        self._forget_decisions()
+        self._wait_timer: Timer | None = None
+        self._wait_due_ns = 0
+        # Counts and latencies of the requests since the last sample.
+        self._decided = 0
+        self._decided_ns = 0
+        self._longest_ns = 0
+        self._expired = 0
+        self._expired_ns = 0
 
     # Steps 1 and 2: a request is queued and decided
 
@@ -202,11 +207,11 @@ class LeaderTerm:
             self._flushing = True
             self._owner.call_later(0, self._flush)
         due_ns = self.core.next_wait_ns
-        if due_ns is not None and (self._waited is None or due_ns < self._waited_ns):
-            if self._waited is not None:
-                self._waited.cancel()
-            self._waited_ns = due_ns
-            self._waited = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wait_timer)
+        if due_ns is not None and (self._wait_timer is None or due_ns < self._wait_due_ns):
+            if self._wait_timer is not None:
+                self._wait_timer.cancel()
+            self._wait_due_ns = due_ns
+            self._wait_timer = self._owner.timer(max(0, due_ns - self._sim.now), self._on_wait_timer)
         if self.core.settled and not self._reported_ready:
             self._reported_ready = True
             rebuild_ns = self._sim.now - self._elected_ns
@@ -287,7 +292,7 @@ class LeaderTerm:
         self._arm_wake()
 
     def _on_wait_timer(self) -> None:
-        self._waited = None
+        self._wait_timer = None
         self.run(self.core.on_wait_expired(self._sim.now))
 
     def _adjust(self) -> None:
@@ -349,9 +354,6 @@ class LeaderTerm:
         """Emit the decision counts and latencies since the last sample, and reset them."""
         sums = (self._decided, self._decided_ns, self._longest_ns, self._expired, self._expired_ns)
         self._sim.emit(Decisions(*sums))
-        self._forget_decisions()
-
-    def _forget_decisions(self) -> None:
         self._decided = self._decided_ns = self._longest_ns = self._expired = self._expired_ns = 0
 
     def report_waiting(self) -> None:

@@ -1,7 +1,7 @@
 """The FuxiMaster's pure state machine: all decisions about applications, machines and resources, with no IO.
 
-:meth:`Master.handle` passes each request to the component that decides it. One job causes these requests (Fuxi, VLDB 2014,
-sec. 2 and 3):
+:meth:`Master.handle` passes each request to the component that decides it. One job causes these requests (Fuxi,
+VLDB 2014, sec. 2 and 3):
 
 1. ``Submit``: the job is saved in Nuwa, and a Tubo is commanded to start its application master (:mod:`.applications`).
 2. ``Register`` and ``Demand``: the application master requests resources for its workers (:mod:`.resource_requests`).
@@ -258,7 +258,7 @@ class Master:
 
     @property
     def next_wait_ns(self) -> int | None:
-        """The next locality-delay or drain timeout, when :meth:`on_wait_expired` must be called; None if there is none."""
+        """The next locality-delay or drain timeout, when :meth:`on_wait_expired` is due; None if there is none."""
         wait_ns, over_ns = self.context.scheduler.next_wait_ns, self.drains.next_over_ns
         return over_ns if wait_ns is None else wait_ns if over_ns is None else min(wait_ns, over_ns)
 

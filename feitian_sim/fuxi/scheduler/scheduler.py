@@ -295,7 +295,7 @@ class Scheduler:
 
     @property
     def next_wait_ns(self) -> int | None:
-        """The time to call :meth:`on_wait_expired`, which may have passed. Call it after the other events of that instant."""
+        """When :meth:`on_wait_expired` is due, which may have passed. Call it after the other events of that instant."""
         delay_ns, cycle_ns = self._delay.next_due_ns, self._backfill.due_ns
         return cycle_ns if delay_ns is None else delay_ns if cycle_ns is None else min(delay_ns, cycle_ns)
 

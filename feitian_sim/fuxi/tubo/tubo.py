@@ -75,7 +75,7 @@ class Tubo(Processes):
             for app in list(table.apps.values()):
                 for unit in app.units.values():
                     while unit.waiting:
-                        self._not_allowed(unit.waiting.popleft())
+                        self._drop_unallowed(unit.waiting.popleft())
         # An allowance that was sent before this machine was lost may still be in flight.
         table.received = max(table.received, message.settled)
         known = dict.fromkeys(message.known)

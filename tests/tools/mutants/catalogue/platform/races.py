@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-362", "a Tubo does not kill a process that is still starting", "generic", ("FX8s", "FX9"),
        edit(Processes._end_process, "in (STARTING, RUNNING)", "== RUNNING"), _STOPS),
     _m("OWN-363", "a new Tubo does not look for processes that ended while none ran", "generic", ("FX9", "FX11"),
-       edit(TuboServer._adopt, "self._died(process)", "pass"), _STOPS),
+       edit(TuboServer._adopt, "self._on_process_died(process)", "pass"), _STOPS),
     _m("OWN-364", "the surplus replicas of a server that returns are never trimmed", "generic", ("PG8G",),
        edit(ReplicaTracker.holdings, "[stale, not_needed]", "[stale]"), _CHUNKS),
 )  # fmt: skip
