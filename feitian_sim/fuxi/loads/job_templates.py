@@ -53,7 +53,7 @@ class _Shape(StrictModel):
             package = package.format(number=int(name.rpartition("-")[2]))
         return {"resources": {"cpu": self.cpu, "memory": f"{self.memory}B"}, "package": package}
 
-    def _whose(self) -> dict[str, Any]:
+    def _describe_owner(self) -> dict[str, Any]:
         return {"user": self.user, "group": self.group, "priority": self.priority}
 
 
@@ -102,7 +102,7 @@ class PaperJob(_Shape):
             "map": {"time": time, "output": {"bytes": left}, **self._instances(self.maps), **self._worker(name)},
             "reduce": {"time": time, "after": "map", **self._instances(self.reduces), **self._worker(name)},
         }
-        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._whose()})
+        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._describe_owner()})
 
     def _time(self, mean_ns: int) -> str | dict[str, Any]:
         """Return an instance duration with mean ``mean_ns``, in job-description syntax."""
@@ -179,7 +179,7 @@ class SortJob(_Shape):
                 **common,
             },
         }
-        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._whose()})
+        return JobDescription.model_validate({"name": name, "tasks": tasks, **self._describe_owner()})
 
 
 class JobFile(StrictModel):
@@ -225,9 +225,9 @@ class JobChoice(StrictModel):
     job: JobTemplate = Field(description="The job.")
 
 
-def _chosen(value: Any) -> Any:
+def _wrap_bare_job(value: Any) -> Any:
     """Wrap a bare job in ``{"job": ...}``, so that it gets the default weight of 1."""
     return value if isinstance(value, JobChoice) or (isinstance(value, Mapping) and "job" in value) else {"job": value}
 
 
-Choice = Annotated[JobChoice, BeforeValidator(_chosen)]
+Choice = Annotated[JobChoice, BeforeValidator(_wrap_bare_job)]
