@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel.sql_connection import CachedQueries
 from feitian_sim.scenario import build, load_text
-from feitian_sim.services.odps.invariants import _inserted, _parsed
+from feitian_sim.services.odps.invariants import _apply_insert, _parse
 from feitian_sim.services.ots.invariants import LinearizableRows
 from feitian_sim.workloads.facts import Invoked, Returned
 
@@ -54,7 +54,7 @@ def test_an_operation_after_one_write(op: str, argument: str, result: str, is_le
     ],
 )
 def test_the_reference_overwrites_partitions_as_hive_does(target: str, rows: Any, expected: list[str]) -> None:
-    after = _inserted(pa.table({"n": [1, 2], "p": ["a", "b"]}), pa.table(rows), _parsed(f"INSERT {target} SELECT 1"))
+    after = _apply_insert(pa.table({"n": [1, 2], "p": ["a", "b"]}), pa.table(rows), _parse(f"INSERT {target} SELECT 1"))
     assert [f"{row['n']}{row['p']}" for row in after.to_pylist()] == expected
 
 

@@ -46,7 +46,7 @@ def test_an_instance_moves_without_a_reboot_if_the_answer_to_its_switch_is_lost(
 
     def lose_answers(controller: Controller, call: Any) -> None:
         if controller is first:
-            controller._moved(controller.instances[name], call.message.target, call.message.boot)
+            controller._complete_move(controller.instances[name], call.message.target, call.message.boot)
             controller.log.write((), lambda: harness.sim.call_later(0, _kill_leader, harness.cell))
         elif not controller.registry.hosts[call.message.target].is_alive:
             call.fail("the target registers first")

@@ -63,17 +63,17 @@ class Browser:
         self._sim.trace(PageRequested, request, self._application, page, not is_safe, until_ns)
         number = unfinished.start(start_ns, PageEnded.kind, page, self._load)
 
-        def ended(error: str, answer: m.Answer) -> None:
+        def finish(error: str, answer: m.Answer) -> None:
             unfinished.end(number)
             self._sim.trace(RequestEnded, request, error, answer.via)
             self._sim.trace(PageEnded, self._load, self._application, page, start_ns, error, answer.version, answer.tries)
             done(error, answer.cookie or visitor.cookie)
 
-        def answered(answer: m.Answer) -> None:
-            ended("" if answer.status == OK else str(answer.status), answer)
+        def on_answer(answer: m.Answer) -> None:
+            finish("" if answer.status == OK else str(answer.status), answer)
 
-        def failed(error: CallError) -> None:
-            ended(TIMED_OUT if error.kind == "deadline" else NO_ROUTER, _NO_ANSWER)
+        def on_failure(error: CallError) -> None:
+            finish(TIMED_OUT if error.kind == "deadline" else NO_ROUTER, _NO_ANSWER)
 
         message = m.Visit(self._application, page, request, item, visitor.user, visitor.cookie)
-        self._caller.call(_ROUTERS, message, self._timeout_ns, answered, failed, repeatable=is_safe)
+        self._caller.call(_ROUTERS, message, self._timeout_ns, on_answer, on_failure, repeatable=is_safe)

@@ -68,7 +68,7 @@ class UnhealthyInstancesGetNothing(Invariant):
         self._health: dict[tuple[str, str], tuple[bool, int]] = {}
 
     @on("ace.checked")
-    def _checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
+    def _on_health_checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
         of = fact.router, fact.address
         if of not in self._health:
             self._health[of] = fact.ok, 0
@@ -80,7 +80,7 @@ class UnhealthyInstancesGetNothing(Invariant):
         self._health[of] = (fact.ok, 0) if in_a_row >= needed else (is_healthy, in_a_row)
 
     @on("ace.sent")
-    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
+    def _on_request_sent(self, now_ns: int, fact: facts.RequestSent) -> None:
         self.evaluated += 1
         is_healthy, _ = self._health.get((fact.router, fact.address), (False, 0))
         if not is_healthy:
@@ -107,7 +107,7 @@ class HealthyInstancesReturn(Invariant):
         self._passed: Counter[tuple[str, str]] = Counter()
 
     @on("ace.checked")
-    def _checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
+    def _on_health_checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
         self.evaluated += 1
         for pool in self._unchecked.get(fact.router, {}).values():
             pool.pop(fact.address, None)
@@ -117,7 +117,7 @@ class HealthyInstancesReturn(Invariant):
             self.violate(now_ns, f"{fact.address} has passed {fact.rise} checks, and {fact.router} does not use it")
 
     @on("ace.pool_listed")
-    def _listed(self, now_ns: int, fact: facts.PoolListed) -> None:
+    def _on_pool_listed(self, now_ns: int, fact: facts.PoolListed) -> None:
         pools = self._unchecked.setdefault(fact.router, {})
         before = pools.get(fact.application, {})
         pools[fact.application] = {address: before.get(address, 0) + 1 for address in fact.addresses.split()}
@@ -136,7 +136,7 @@ class UtilizationIsBounded(Invariant):
     claim = "no router reports that an instance uses more CPU time than its vCPUs have"
 
     @on("ace.checked")
-    def _checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
+    def _on_health_checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
         self.evaluated += 1
         if fact.busy_ratio > 1 + _ROUNDING:
             self.violate(now_ns, f"{fact.router} reports that {fact.address} is {fact.busy_ratio:.1%} busy")
@@ -160,7 +160,7 @@ class ThreadsAreGivenBack(Invariant):
         self._open: Counter[tuple[str, str]] = Counter()
 
     @on("ace.sent")
-    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
+    def _on_request_sent(self, now_ns: int, fact: facts.RequestSent) -> None:
         self.evaluated += 1
         self._open[fact.router, fact.address] += 1
         waiting = self._open[fact.router, fact.address]
@@ -169,7 +169,7 @@ class ThreadsAreGivenBack(Invariant):
             self.violate(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
 
     @on("ace.returned")
-    def _returned(self, now_ns: int, fact: facts.RequestReturned) -> None:
+    def _on_request_returned(self, now_ns: int, fact: facts.RequestReturned) -> None:
         self._open[fact.router, fact.address] -= 1
 
 
@@ -192,11 +192,11 @@ class NothingIsCutOff(Invariant):
         self._open[fact.address] += 1
 
     @on("ace.page_finished")
-    def _over(self, now_ns: int, fact: facts.PageFinished) -> None:
+    def _on_page_finished(self, now_ns: int, fact: facts.PageFinished) -> None:
         self._open[fact.address] -= 1
 
     @on("ace.closed")
-    def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
+    def _on_instance_closed(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
         if self._open[fact.address] > 0 and not self.excuse("drain-timed-out", fact.waited_ns >= fact.max_ns):
             self.violate(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
@@ -216,7 +216,7 @@ class InstancesAreLimited(Invariant):
         self._names: dict[str, None] = {}
 
     @on("ace.instance_requested")
-    def _ordered(self, now_ns: int, fact: facts.InstanceRequested) -> None:
+    def _on_instance_requested(self, now_ns: int, fact: facts.InstanceRequested) -> None:
         self.evaluated += 1
         there = self._there.setdefault(fact.application, {})
         there[fact.instance] = None
@@ -227,7 +227,7 @@ class InstancesAreLimited(Invariant):
         self._names[fact.instance] = None
 
     @on("ace.instance_leaving", "ace.instance_still_leaving")
-    def _leaving(self, now_ns: int, fact: facts.InstanceLeaving | facts.InstanceStillLeaving) -> None:
+    def _on_instance_leaving(self, now_ns: int, fact: facts.InstanceLeaving | facts.InstanceStillLeaving) -> None:
         self._there.setdefault(fact.application, {}).pop(fact.instance, None)
 
 
@@ -250,21 +250,21 @@ class OldLeavesAfterNewServes(Invariant):
         self._served: dict[str, None] = {}
 
     @on("ace.instance_requested")
-    def _ordered(self, now_ns: int, fact: facts.InstanceRequested | facts.InstanceServing) -> None:
+    def _on_instance_requested(self, now_ns: int, fact: facts.InstanceRequested | facts.InstanceServing) -> None:
         self._staying.setdefault(fact.application, {})[fact.instance] = fact.version
 
     @on("ace.instance_serving")
-    def _serving(self, now_ns: int, fact: facts.InstanceServing) -> None:
-        self._ordered(now_ns, fact)
+    def _on_instance_serving(self, now_ns: int, fact: facts.InstanceServing) -> None:
+        self._on_instance_requested(now_ns, fact)
         self._served[fact.instance] = None
 
     @on("ace.instance_still_leaving")
-    def _gone(self, now_ns: int, fact: facts.InstanceStillLeaving | facts.InstanceLeaving) -> None:
+    def _on_still_leaving(self, now_ns: int, fact: facts.InstanceStillLeaving | facts.InstanceLeaving) -> None:
         self._staying.setdefault(fact.application, {}).pop(fact.instance, None)
 
     @on("ace.instance_leaving")
-    def _leaving(self, now_ns: int, fact: facts.InstanceLeaving) -> None:
-        self._gone(now_ns, fact)
+    def _on_instance_leaving(self, now_ns: int, fact: facts.InstanceLeaving) -> None:
+        self._on_still_leaving(now_ns, fact)
         staying = self._staying[fact.application]
         self.evaluated += 1
         versions = {*staying.values()}
@@ -290,7 +290,7 @@ class RequestsEndOnce(Invariant):
         self._open[fact.request] = fact.until_ns
 
     @on("ace.ended")
-    def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
+    def _on_request_ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
         self.evaluated += 1
         until_ns = self._open.pop(fact.request, None)
         if until_ns is None:
@@ -325,14 +325,18 @@ class PagesAreServedAgain(AnsweredAgain):
 
     def subscriptions(self) -> Mapping[str, Handler]:
         """Subscribe to the browsers' request facts instead of a client operation history."""
-        return {"ace.page_requested": self._on_request, "ace.sent": self._sent, "ace.ended": self._ended}
+        return {
+            "ace.page_requested": self._on_request,
+            "ace.sent": self._on_request_sent,
+            "ace.ended": self._on_request_ended,
+        }
 
     def _on_request(self, now_ns: int, fact: facts.PageRequested) -> None:
         self._open[fact.request, 0] = now_ns, SimpleNamespace(op=fact.op, key=fact.key)
         if fact.writes:
             self._writes[fact.request] = []
 
-    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
+    def _on_request_sent(self, now_ns: int, fact: facts.RequestSent) -> None:
         self._writes.get(fact.request, []).append(fact)
 
     def _is_lost_outside(self, error: str, attempts: list[facts.RequestSent]) -> bool:
@@ -344,7 +348,7 @@ class PagesAreServedAgain(AnsweredAgain):
             blamed = [attempt.router for attempt in attempts] or self._roles["ace.router"].placed.split()
         return any(address.removeprefix("tcp://").partition(":")[0] not in self._core for address in blamed)
 
-    def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
+    def _on_request_ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
         attempts = self._writes.pop(fact.request, None)
         is_due = bool(fact.error) and self._open[fact.request, 0][0] >= self._from_ns
         is_outside = bool(fact.via) and fact.via not in self._core

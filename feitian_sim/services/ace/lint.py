@@ -28,15 +28,15 @@ def applications_are_possible(scenario: LintContext) -> Iterator[Problem]:
         if flavours and scenario.is_valid(("ecs",)) and application.flavour not in flavours:
             message = f"there is no flavour {application.flavour!r}{suggestion(application.flavour, flavours)}"
             yield scenario.problem((*path, "flavour") if (*path, "flavour") in scenario.source.values else path, message)
-        yield from _releases(scenario, path, application)
+        yield from _check_releases(scenario, path, application)
         for name, page in application.pages.items():
-            yield from _steps(scenario, (*path, "pages", name, "steps"), page.steps)
+            yield from _check_steps(scenario, (*path, "pages", name, "steps"), page.steps)
         for place, version in enumerate(application.versions):
             for name, page in version.pages.items():
-                yield from _steps(scenario, (*path, "versions", place, "pages", name, "steps"), page.steps)
+                yield from _check_steps(scenario, (*path, "versions", place, "pages", name, "steps"), page.steps)
 
 
-def _releases(scenario: LintContext, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
+def _check_releases(scenario: LintContext, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
     versions = [version.version for version in application.versions]
     for place, order in enumerate(application.releases):
         if order.version not in versions:
@@ -75,7 +75,7 @@ def releases_get_requests(scenario: LintContext) -> Iterator[Problem]:
                 yield scenario.problem(("ace", "applications", number, "versions", place, "errors"), message)
 
 
-def _steps(scenario: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
+def _check_steps(scenario: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
     """Check that the backends used by a page's steps exist and have a suitable key or dataset."""
     ots, oss, rds = scenario.config(OtsConfig), scenario.config(OssConfig), scenario.config(RdsConfig)
     for place, step in enumerate(steps):

@@ -20,7 +20,7 @@ from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.ports import CONTROL
-from feitian_sim.services.ace.stalls import stalled
+from feitian_sim.services.ace.stalls import find_stalls
 
 _PAGE, _REQUESTED, _SERVING = "ace.page", "ace.instance_requested", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
@@ -30,7 +30,7 @@ _OVERDUE_S = 1.0
 _STARTED, _ENDED = "ace.release_started", "ace.release_ended"
 
 
-def _per_s(tables: Tables) -> Measured:
+def _measure_throughput(tables: Tables) -> Measured:
     found = tables.settled(_PAGE, error="")
     return per_active_s(tables, _PAGE, len(found["time_s"])) if found else None
 
@@ -40,7 +40,7 @@ def _in_flight_s(tables: Tables, **values: object) -> Floats:
     return rows(tables.columns("run.unfinished"), ends_as=_PAGE, **values).get("start_s", np.zeros(0))
 
 
-def _outcomes(tables: Tables) -> tuple[int, int, int]:
+def _count_outcomes(tables: Tables) -> tuple[int, int, int]:
     """Count the served, failed and overdue requests after the warm-up (overdue: outlasting every served page)."""
     served = tables.settled(_PAGE, error="")
     took_s = served["time_s"] - served["start_s"] if served else np.zeros(0)
@@ -48,15 +48,15 @@ def _outcomes(tables: Tables) -> tuple[int, int, int]:
     return len(took_s), len(tables.settled(_PAGE).get("time_s", ())) - len(took_s), int(overdue)
 
 
-def _errors(tables: Tables) -> Measured:
-    _, failed, overdue = _outcomes(tables)
+def _count_errors(tables: Tables) -> Measured:
+    _, failed, overdue = _count_outcomes(tables)
     if overdue:
         return AtLeast(failed, failed + overdue)
     return float(failed) if tables.count(_PAGE) else None
 
 
 def _errors_ratio(tables: Tables) -> Measured:
-    served, failed, overdue = _outcomes(tables)
+    served, failed, overdue = _count_outcomes(tables)
     if tables.count("workloads.dropped"):
         loads = tuple(dict.fromkeys(tables.column(_PAGE, "load")))
         failed += len(tables.settled("workloads.dropped", load=loads)["load"])
@@ -76,12 +76,12 @@ def _longest_pause(tables: Tables) -> Measured:
     return max((pause for pause in pauses if pause is not None), default=None)
 
 
-def _retries(tables: Tables) -> Measured:
+def _count_retries(tables: Tables) -> Measured:
     found = tables.settled(_PAGE)
     return float(np.sum(np.maximum(found["tries"] - 1, 0))) if found else None
 
 
-def _first_s(tables: Tables, *kinds: str) -> dict[tuple[str, str], float]:
+def _find_first_times_s(tables: Tables, *kinds: str) -> dict[tuple[str, str], float]:
     """The time of the first fact of these kinds about each instance, by application and instance."""
     found: dict[tuple[str, str], float] = {}
     for kind in kinds:
@@ -91,28 +91,30 @@ def _first_s(tables: Tables, *kinds: str) -> dict[tuple[str, str], float]:
     return found
 
 
-def _left_s(tables: Tables) -> dict[tuple[str, str], float]:
-    return _first_s(tables, "ace.instance_leaving", "ace.instance_gone")
+def _find_leave_times_s(tables: Tables) -> dict[tuple[str, str], float]:
+    return _find_first_times_s(tables, "ace.instance_leaving", "ace.instance_gone")
 
 
-def _instances(tables: Tables) -> Measured:
-    ordered_s = _first_s(tables, _REQUESTED, _SERVING)
+def _measure_instances(tables: Tables) -> Measured:
+    ordered_s = _find_first_times_s(tables, _REQUESTED, _SERVING)
     if not ordered_s:
         return None
-    left_s = [time_s for instance, time_s in _left_s(tables).items() if instance in ordered_s]
+    left_s = [time_s for instance, time_s in _find_leave_times_s(tables).items() if instance in ordered_s]
     instants_s = tables.warmup_s + (np.arange(_INSTANTS) + 0.5) * (tables.duration_s - tables.warmup_s) / _INSTANTS
     counts: Floats = np.searchsorted(sorted(ordered_s.values()), instants_s).astype(np.float64)
     return counts - np.searchsorted(sorted(left_s), instants_s)
 
 
-def _starts(tables: Tables) -> Measured:
-    over = _first_s(tables, _SERVING) | _left_s(tables)
-    found = [(time_s, math.inf) for instance, time_s in _first_s(tables, _REQUESTED).items() if instance not in over]
+def _measure_start_times(tables: Tables) -> Measured:
+    over = _find_first_times_s(tables, _SERVING) | _find_leave_times_s(tables)
+    found = [
+        (time_s, math.inf) for instance, time_s in _find_first_times_s(tables, _REQUESTED).items() if instance not in over
+    ]
     found += zip(tables.column(_SERVING, "start_s").tolist(), tables.column(_SERVING, "time_s").tolist(), strict=True)
     return lengths(found, tables) if found else None
 
 
-def _releases(tables: Tables) -> Measured:
+def _measure_release_times(tables: Tables) -> Measured:
     """Duration of each release that was not superseded; one still in progress counts until the end of the run."""
     started, ended = tables.columns(_STARTED), tables.columns(_ENDED)
     if not started:
@@ -178,7 +180,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Instances of all applications over the loads' active time after the warm-up, from their request until they "
         "start to drain (ace.instance_requested, ace.instance_leaving), counted at 10,000 evenly spaced instants.",
-        _instances,
+        _measure_instances,
         statistics=True,
         label="application instances",
         category="level",
@@ -189,7 +191,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.pages_per_s",
         "1/s",
         "Pages that users got, over the loads' active time after the warm-up (ace.page with an empty error).",
-        _per_s,
+        _measure_throughput,
         label="pages served",
         category="rate",
         better="higher",
@@ -199,7 +201,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Requests of users that ended with an error after the warm-up: a status of HTTP, or no answer (ace.page). "
         "A lower bound if requests were overdue at the end: in flight for over 1 s, and longer than any page took.",
-        _errors,
+        _count_errors,
         label="page errors",
         category="failure",
         better="lower",
@@ -208,7 +210,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.retries_count",
         "",
         "Times that routers sent a request to another instance after the warm-up, since one had not answered (ace.page).",
-        _retries,
+        _count_retries,
         label="ACE router retries",
         category="total",
         better="lower",
@@ -218,7 +220,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the request for each instance until it serves (ace.instance_serving). One that was still starting "
         "counts with the time until the end of the run.",
-        _starts,
+        _measure_start_times,
         statistics=True,
         label="application instance start time",
         category="duration",
@@ -229,7 +231,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time of each release, until all instances have the version, or have the old one again (ace.release_started, "
         "ace.release_ended). One that is in progress at the end of the run counts with the time until then.",
-        _releases,
+        _measure_release_times,
         statistics=True,
         label="ACE release time",
         category="duration",
@@ -274,7 +276,7 @@ LIMITATIONS = (
 
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield stalled applications and limitations."""
-    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from diagnose_stalls(run, find_stalls(run.tables))
     yield from diagnose_limitations(run, LIMITATIONS)
 
 

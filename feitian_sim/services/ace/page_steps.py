@@ -128,7 +128,7 @@ class PageSteps:
                     self._objects = self._backends.objects(self._endpoint, self._name)
                 yield from self._objects.get(step.bucket, object_name(visit.item % step.objects), until_ns=until_ns)
             elif type(step) is TransactionStep:
-                yield from self._transaction(step, visit, until_ns)
+                yield from self._run_transaction(step, visit, until_ns)
         self._handler.record_page(visit, self._sim.now - started_ns)
 
     # OTS
@@ -154,12 +154,12 @@ class PageSteps:
 
     # RDS
 
-    def _transaction(self, step: TransactionStep, visit: Visit, until_ns: int) -> Steps:
+    def _run_transaction(self, step: TransactionStep, visit: Visit, until_ns: int) -> Steps:
         client = self._databases.get(step.database)
         if client is None:
             name = f"{self._name}.{step.database}"
             client = self._databases[step.database] = self._backends.database(self._endpoint, step.database, name)
-        statements = [self._statement(kind, step.database, visit) for kind in step.statements]
+        statements = [self._build_statement(kind, step.database, visit) for kind in step.statements]
 
         def steps(transaction: OpenTransaction) -> Steps:
             for statement in statements:
@@ -167,7 +167,7 @@ class PageSteps:
 
         yield from client.transaction(steps, visit.page, until_ns)
 
-    def _statement(self, kind: Statement, database: str, visit: Visit) -> SqlStatement:
+    def _build_statement(self, kind: Statement, database: str, visit: Visit) -> SqlStatement:
         """Build the SQL statement of the given kind for the record of the requested item."""
         count = self._backends.records_in(database)
         number = 1 + visit.item % count

@@ -8,7 +8,7 @@ from feitian_sim.kernel import SECOND, Stalled, silent_since_s
 from feitian_sim.kernel.measures.metric import Tables, rows
 
 
-def stalled(tables: Tables) -> Iterator[Stalled]:
+def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield the applications that have had no healthy instance for a long time."""
     ordered, before_s = tables.columns("ace.instance_requested"), silent_since_s(tables)
     for name in dict.fromkeys(ordered["application"].tolist()) if ordered else ():

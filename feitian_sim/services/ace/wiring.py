@@ -90,7 +90,7 @@ class AceCell:
         )
         cores = {application.name: dependencies.cores[application.flavour] for application in config.applications}
         self._names = NamedServers(nuwa, ROUTERS, config.session)
-        self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._router(machine, cores))
+        self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._build_router(machine, cores))
         sim.probes.append(self._sample)
         context.at_inspection.append(self._emit_unfinished)
         # Applications that are serving, and callbacks waiting for the rest. An application without instances scales up on
@@ -106,7 +106,7 @@ class AceCell:
         context.vacating[ROUTER_ROLE] = DrainCommands(ROUTER_ROLE, _vacate)
         context.at_start.append(self._schedule_releases)
 
-    def _router(self, machine: Machine, cores: Mapping[str, int]) -> Router:
+    def _build_router(self, machine: Machine, cores: Mapping[str, int]) -> Router:
         router = Router(
             kuafu=self._context.kuafu,
             identities=self._context.identities,
@@ -157,7 +157,7 @@ class AceCell:
             recorded = {f"i-{it.name}" for each in term.reconcilers.values() for it in each.record.instances}
             guests = [it.id for host in ecs.hosts.values() for it in host.guests.values() if it.record.user == _USER]
             found = [f"{name} runs, and ACE has forgotten it" for name in guests if name not in recorded]
-            for text in found + [text for each in term.reconcilers.values() for text in each.unfinished()]:
+            for text in found + [text for each in term.reconcilers.values() for text in each.list_unfinished()]:
                 self._sim.emit(WorkUnfinished("ace", text, machines))
 
     # Releases
@@ -201,7 +201,7 @@ class AceCell:
             self._serving[application] = None
             self._notify_ready()
 
-    def content_written(self) -> None:
+    def on_content_written(self) -> None:
         """Record that the objects, tables and databases that pages use are ready."""
         self.has_content = True
         self._notify_ready()
@@ -247,7 +247,7 @@ def build(context: CellContext, config: AceConfig) -> AceCell:
     ecs.programs[PROGRAM] = cell.program
     content = Content(context, config)
     cell.has_content = False
-    context.at_start.append(lambda: content.prepare(cell.content_written))
+    context.at_start.append(lambda: content.prepare(cell.on_content_written))
     return cell
 
 

@@ -84,11 +84,11 @@ class RecordLog:
         """Take the log over and read the records. Raises :class:`PanguError`."""
         values = yield from self._log.open()
         if values is None:
-            yield from self._log.commit(self._packed(()))
+            yield from self._log.commit(self._encode(()))
             return
         for value in (self._log.state, *values):
-            self._apply(self._unpacked(value))
-        self._on_durable(self._records())
+            self._apply(self._decode(value))
+        self._on_durable(self._list_records())
         self._since_checkpoint = len(values)
 
     def all(self, kind: type[R]) -> dict[str, R]:
@@ -121,9 +121,9 @@ class RecordLog:
 
     def _append(self, changes: Sequence[Change], callbacks: Sequence[Callable[[], object]]) -> None:
         if changes:
-            value = self._packed(changes)
+            value = self._encode(changes)
             self._written += 1
-            self._log.append(value, len(value) + _HEAD_BYTES, partial(self._ended, changes))
+            self._log.append(value, len(value) + _HEAD_BYTES, partial(self._on_append_ended, changes))
             self._since_checkpoint += 1
             if self._since_checkpoint >= _CHECKPOINT:
                 self._since_checkpoint = 0
@@ -136,7 +136,7 @@ class RecordLog:
         """Stop using the log: callbacks that wait for a write are no longer called."""
         self._is_lost = True
 
-    def _records(self) -> list[Change]:
+    def _list_records(self) -> list[Change]:
         return [record for table in self._tables.values() for record in table.values()]
 
     def _apply(self, changes: Iterable[Change]) -> None:
@@ -146,7 +146,7 @@ class RecordLog:
             else:
                 self._tables[type(change)][change.id] = change
 
-    def _packed(self, changes: Sequence[Change]) -> bytes:
+    def _encode(self, changes: Sequence[Change]) -> bytes:
         """Serialize changes to bytes."""
         rows: list[tuple[int, Any]] = []
         for change in changes:
@@ -158,11 +158,11 @@ class RecordLog:
         made: bytes = _pack(rows)
         return made
 
-    def _unpacked(self, value: bytes) -> list[Change]:
+    def _decode(self, value: bytes) -> list[Change]:
         rows = msgpack.unpackb(value, use_list=False, strict_map_key=False)
         return [(self._kinds[kind], row) if isinstance(row, str) else self._kinds[kind](*row) for kind, row in rows]
 
-    def _ended(self, changes: Sequence[Change], error: PanguError | None) -> None:
+    def _on_append_ended(self, changes: Sequence[Change], error: PanguError | None) -> None:
         if error is not None:
             self._lose()
         else:
@@ -188,7 +188,7 @@ class RecordLog:
     def _checkpoint(self) -> Steps:
         state: list[bytes] = []
         try:
-            yield from self._log.roll(lambda: state.append(self._packed(self._records())))
+            yield from self._log.roll(lambda: state.append(self._encode(self._list_records())))
             yield from self._log.commit(state[0], since_roll=True)
         except PanguError:
             self._lose()

@@ -83,7 +83,7 @@ class InstanceClient:
         same token gets the same answer. See :class:`~.messages.RunInstance` for the other options.
         """
         request = m.RunInstance(
-            token=token or ("" if name else self._token()),
+            token=token or ("" if name else self._issue_token()),
             user=self.user,
             flavour=flavour,
             image=image,
@@ -98,7 +98,7 @@ class InstanceClient:
             name=name,
             is_pinned=is_pinned,
         )
-        instance: str = yield from self._operation("run", self._run(request, waits))
+        instance: str = yield from self._run_operation("run", self._run(request, waits))
         return instance
 
     def _run(self, request: m.RunInstance, waits: bool) -> Generator[Any, Any, str]:
@@ -122,7 +122,7 @@ class InstanceClient:
     def change(self, instance: str, change: Literal["start", "stop", "reboot", "delete"], *, waits: bool = True) -> Steps:
         """Start, stop, reboot or delete a VM. If ``waits``, return only when it has reached the target state."""
         state = {"start": "running", "stop": "stopped", "reboot": "running", "delete": "gone"}[change]
-        yield from self._operation(change, self._change(instance, change, state if waits else ""))
+        yield from self._run_operation(change, self._change(instance, change, state if waits else ""))
 
     def _change(self, instance: str, change: Any, state: str) -> Steps:
         until_ns = self._config.end_ns(self._sim.now)
@@ -136,12 +136,12 @@ class InstanceClient:
 
     def resize(self, instance: str, flavour: str) -> Steps:
         """Change the flavour of a stopped instance."""
-        yield from self._operation("resize", self.query(m.ResizeInstance(self.user, instance, flavour)))
+        yield from self._run_operation("resize", self.query(m.ResizeInstance(self.user, instance, flavour)))
 
     def migrate(self, instance: str, host: str = "") -> Generator[Any, Any, str]:
         """Migrate a running instance to the given host, or to any other; returns the new host."""
         request = m.MigrateInstance(self.user, instance, host)
-        moved = yield from self._operation("migrate", self.query(request))
+        moved = yield from self._run_operation("migrate", self.query(request))
         name: str = moved.host
         return name
 
@@ -154,32 +154,32 @@ class InstanceClient:
 
     def create_disk(self, size_bytes: int, snapshot: str = "") -> Generator[Any, Any, str]:
         """Create a disk, empty or from a snapshot, and return its id."""
-        request = m.CreateDisk(self._token(), self.user, size_bytes, snapshot)
-        created = yield from self._operation("create-disk", self.query(request))
+        request = m.CreateDisk(self._issue_token(), self.user, size_bytes, snapshot)
+        created = yield from self._run_operation("create-disk", self.query(request))
         name: str = created.id
         self._sim.trace(DiskCreated, name, snapshot)
         return name
 
     def attach(self, disk: str, instance: str) -> Steps:
         """Attach a currently unattached disk to a VM."""
-        yield from self._operation("attach", self.query(m.ChangeDisk(self.user, disk, "attach", instance)))
+        yield from self._run_operation("attach", self.query(m.ChangeDisk(self.user, disk, "attach", instance)))
 
     def detach(self, disk: str) -> Steps:
         """Detach a disk. The data that the instance has written to the disk is durable afterwards."""
-        yield from self._operation("detach", self.query(m.ChangeDisk(self.user, disk, "detach")))
+        yield from self._run_operation("detach", self.query(m.ChangeDisk(self.user, disk, "detach")))
 
     def delete_disk(self, disk: str) -> Steps:
         """Delete a disk that is not attached to any instance."""
-        yield from self._operation("delete-disk", self.query(m.ChangeDisk(self.user, disk, "delete")))
+        yield from self._run_operation("delete-disk", self.query(m.ChangeDisk(self.user, disk, "delete")))
 
     def snapshot(self, disk: str, *, waits: bool = True) -> Generator[Any, Any, str]:
         """Take a snapshot of a disk and return its id. If ``waits``, first wait until the snapshot is ready."""
-        name: str = yield from self._operation("snapshot", self._snapshot(disk, waits))
+        name: str = yield from self._run_operation("snapshot", self._take_snapshot(disk, waits))
         return name
 
-    def _snapshot(self, disk: str, waits: bool) -> Generator[Any, Any, str]:
+    def _take_snapshot(self, disk: str, waits: bool) -> Generator[Any, Any, str]:
         start_ns, until_ns = self._sim.now, self._config.end_ns(self._sim.now)
-        created: m.Created = yield from self.query(m.CreateSnapshot(self._token(), self.user, disk), until_ns)
+        created: m.Created = yield from self.query(m.CreateSnapshot(self._issue_token(), self.user, disk), until_ns)
         if waits:
             described: m.Described = yield from self.query(
                 m.Describe(self.user, created.id, "ready"), until_ns, is_accepted=True
@@ -191,11 +191,11 @@ class InstanceClient:
 
     def delete_snapshot(self, snapshot: str) -> Steps:
         """Delete a snapshot."""
-        yield from self._operation("delete-snapshot", self.query(m.DeleteSnapshot(self.user, snapshot)))
+        yield from self._run_operation("delete-snapshot", self.query(m.DeleteSnapshot(self.user, snapshot)))
 
     # Requests
 
-    def _token(self) -> str:
+    def _issue_token(self) -> str:
         self._tokens += 1
         return f"{self.name}-{self._tokens}"
 
@@ -210,7 +210,7 @@ class InstanceClient:
             raise EcsError(answer.code, answer.text)
         return answer
 
-    def _operation(self, op: str, steps: Steps) -> Steps:
+    def _run_operation(self, op: str, steps: Steps) -> Steps:
         """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         number = unfinished.start(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)

@@ -81,12 +81,12 @@ class _DiskUser:
                 computed: Any = self._sim.event()
                 self._instance.compute(int(draw.uniform() * _THINK_NS), computed.succeed)
                 yield computed
-                yield from self._next(draw)
+                yield from self._run_next_operation(draw)
         except SimulatedError:
             # The host ends an instance whose disk fails.
             return
 
-    def _next(self, draw: Stream) -> Steps:
+    def _run_next_operation(self, draw: Stream) -> Steps:
         choice, (first, count) = draw.uniform(), _RUNS[draw.integer(len(_RUNS))]
         if choice < _REST_SHARE:
             yield self._sim.timeout(_REST_NS)

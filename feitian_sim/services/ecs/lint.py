@@ -84,14 +84,14 @@ def instances_are_possible(scenario: LintContext) -> Iterator[Problem]:
             if flavour is None:
                 message = f"there is no flavour {name!r}{suggestion(name, ecs.flavours)}"
                 yield scenario.problem(key, message, at_key=True)
-            elif message := _misfit(scenario, name):
+            elif message := _describe_misfit(scenario, name):
                 yield scenario.problem(key, message, at_key=True)
 
 
 def service_instances_fit_a_host(scenario: LintContext) -> Iterator[Problem]:
     """Check that the VM flavour of each database and each application fits on a host."""
-    for path, _, flavour, count in _service_instances(scenario):
-        if count and (message := _misfit(scenario, flavour)):
+    for path, _, flavour, count in _list_service_instances(scenario):
+        if count and (message := _describe_misfit(scenario, flavour)):
             yield scenario.problem(path, message)
 
 
@@ -105,11 +105,11 @@ def instances_have_quota_and_room(scenario: LintContext) -> Iterator[Problem]:
     instances: Counter[str] = Counter()
     cores: Counter[str] = Counter()
     memory_bytes = 0
-    for path, user, name, count in _service_instances(scenario):
+    for path, user, name, count in _list_service_instances(scenario):
         instances[user] += count
         cores[user] += count * ecs.flavours[name].cores
         memory_bytes += count * ecs.flavours[name].memory
-        if message := _over_quota(ecs, instances[user], cores[user]):
+        if message := _describe_quota_excess(ecs, instances[user], cores[user]):
             yield scenario.problem(path, f"not all instances can start: {user} needs {message}")
         elif cores.total() > hosts * host_cores or memory_bytes > hosts * host_bytes:
             yield scenario.problem(
@@ -120,17 +120,17 @@ def instances_have_quota_and_room(scenario: LintContext) -> Iterator[Problem]:
             )
     for path, load in scenario.items("load"):
         for name in load.flavours if isinstance(load, InstancesLoad) else ():
-            if message := _over_quota(ecs, 1, ecs.flavours[name].cores):
+            if message := _describe_quota_excess(ecs, 1, ecs.flavours[name].cores):
                 yield scenario.problem((*path, "flavours", name), f"no {name} can start: it needs {message}", at_key=True)
 
 
-def _over_quota(ecs: EcsConfig, instances: int, cores: int) -> str:
+def _describe_quota_excess(ecs: EcsConfig, instances: int, cores: int) -> str:
     if instances > ecs.quota.instances:
         return f"a quota of {instances}, and ecs.quota.instances is {ecs.quota.instances}"
     return f"a quota of {cores}, and ecs.quota.cores is {ecs.quota.cores}" if cores > ecs.quota.cores else ""
 
 
-def _service_instances(scenario: LintContext) -> Iterator[tuple[KeyPath, str, str, int]]:
+def _list_service_instances(scenario: LintContext) -> Iterator[tuple[KeyPath, str, str, int]]:
     """The initial instances of each database and application: key path, user, flavour and count."""
     ecs = scenario.config(EcsConfig)
     if ecs is None or not scenario.is_valid(("ecs",), ("cluster",)):
@@ -143,7 +143,7 @@ def _service_instances(scenario: LintContext) -> Iterator[tuple[KeyPath, str, st
 
 def _only_packs_instances(_: EcsConfig, scenario: LintContext) -> bool:
     kinds = {getattr(load, "kind", "") for _, load in scenario.items("load")}
-    return kinds == {"instance-packing"} and not any(_service_instances(scenario))
+    return kinds == {"instance-packing"} and not any(_list_service_instances(scenario))
 
 
 def _host_size(scenario: LintContext) -> tuple[int, int]:
@@ -154,7 +154,7 @@ def _host_size(scenario: LintContext) -> tuple[int, int]:
     return int(host["cpu"] * ecs.hosts.oversubscription) // MILLICORES, host["memory"]
 
 
-def _misfit(scenario: LintContext, name: str) -> str:
+def _describe_misfit(scenario: LintContext, name: str) -> str:
     """Return why an instance of this flavour does not fit on a host, or an empty string if it fits."""
     ecs = scenario.config(EcsConfig)
     assert ecs is not None

@@ -30,29 +30,29 @@ _REACHABILITY = "ecs.host_reachability"
 # Hosts
 
 
-def _integral(tables: Tables, column: str) -> float:
+def _integrate(tables: Tables, column: str) -> float:
     """Return the time integral of a column of ecs.sampled after the warm-up, treating it as a step function."""
     edges_s = np.append(tables.column(_SAMPLED, "time_s"), tables.duration_s)
     return float(np.sum(tables.column(_SAMPLED, column) * np.diff(np.maximum(edges_s, tables.warmup_s))))
 
 
 def _share(part: str, whole: str) -> Callable[[Tables], Measured]:
-    return lambda tables: ratio(_integral(tables, part), _integral(tables, whole))
+    return lambda tables: ratio(_integrate(tables, part), _integrate(tables, whole))
 
 
-def _stolen(tables: Tables) -> Measured:
+def _measure_stolen_ratio(tables: Tables) -> Measured:
     return ratio(tables.growth("ecs.cpu_time", "stolen_s") or 0.0, tables.growth("ecs.cpu_time", "wanted_s") or 0.0)
 
 
 def _core_watts(tables: Tables) -> Measured:
     kwh = energy_kwh(tables)
-    return None if kwh is None else ratio(kwh * JOULES_PER_KWH, _integral(tables, "sold_cores"))
+    return None if kwh is None else ratio(kwh * JOULES_PER_KWH, _integrate(tables, "sold_cores"))
 
 
 # Instances
 
 
-def _facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
+def _read_facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
     """Yield each fact of the given kind as a dictionary from column name to value."""
     columns = tables.columns(kind)
     for values in zip(*(column.tolist() for column in columns.values()), strict=True):
@@ -62,7 +62,7 @@ def _facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
 def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
     """Return, per host, the intervals in which it was running but paused, without a proxy, or cut off."""
     found: dict[str, list[Interval]] = {}
-    for change in _facts(tables, _REACHABILITY):
+    for change in _read_facts(tables, _REACHABILITY):
         intervals = found.setdefault(change["host"], [])
         if change["is_unreachable"]:
             intervals.append((change["time_s"], math.inf))
@@ -107,7 +107,9 @@ def outages(tables: Tables) -> tuple[Floats, Floats]:
     histories: dict[str, list[tuple[str, dict[str, Any]]]] = {}
     if unreachable or tables.count(_DOWN):
         events = [
-            (kind, event) for kind in (_MIGRATED, _DOWN, _RUNNING, _STOPPED, _DELETED) for event in _facts(tables, kind)
+            (kind, event)
+            for kind in (_MIGRATED, _DOWN, _RUNNING, _STOPPED, _DELETED)
+            for event in _read_facts(tables, kind)
         ]
         for kind, event in sorted(events, key=lambda pair: pair[1]["time_s"]):
             histories.setdefault(event["instance"], []).append((kind, event))
@@ -117,13 +119,13 @@ def outages(tables: Tables) -> tuple[Floats, Floats]:
 
 def _disk_stalls(tables: Tables) -> Measured:
     waits: dict[str, list[Interval]] = {}
-    for stall in _facts(tables, "ecs.disk_stalled"):
+    for stall in _read_facts(tables, "ecs.disk_stalled"):
         end_s = stall["time_s"] if stall["has_ended"] else math.inf
         waits.setdefault(stall["instance"], []).append((stall["start_s"], end_s))
     return lengths([stall for intervals in waits.values() for stall in merged(intervals)], tables) if waits else None
 
 
-def _timeouts(tables: Tables) -> Measured:
+def _count_timeouts(tables: Tables) -> Measured:
     failed = (tables.settled("ecs.operation", error=code).get("load", ()) for code in (TIMEOUT, THROTTLING))
     return float(sum(1 for loads in failed for load in loads if load))
 
@@ -133,23 +135,23 @@ def is_failure(code: str) -> bool:
     return code in (TIMEOUT, THROTTLING)
 
 
-def _starts(tables: Tables) -> Measured:
+def _measure_start_times(tables: Tables) -> Measured:
     found = tables.settled("ecs.operation")
     of_loads = select(found, found["load"] != "") if found else {}
     return request_latencies(tables, "ecs.operation", "run", ended=of_loads, is_failure=is_failure, op="run")
 
 
-def _outages(tables: Tables) -> Measured:
+def _measure_outages(tables: Tables) -> Measured:
     start_s, end_s = outages(tables)
     return lengths(zip(start_s.tolist(), end_s.tolist(), strict=True), tables) if len(start_s) else None
 
 
-def _rejected_cores(tables: Tables) -> Measured:
+def _measure_rejected_cores(tables: Tables) -> Measured:
     rejected = tables.settled_total(_REQUESTED, "cores", error=NO_STOCK)
     return ratio(rejected, rejected + tables.settled_total(_REQUESTED, "cores", error=""))
 
 
-def _paused(tables: Tables) -> Measured:
+def _measure_migration_downtime(tables: Tables) -> Measured:
     downtime_s = tables.column(_MIGRATED, "downtime_s")
     return downtime_s[downtime_s > 0] if np.any(downtime_s > 0) else None
 
@@ -165,7 +167,7 @@ METRICS: tuple[Metric, ...] = (
         "until its program ran on a reachable host "
         "(ecs.instance_running) or it was stopped or deleted. One that did not recover counts until the end of the run. "
         "Instances of databases and web applications count too. See also ecs.disk_stall_s and ecs.migration_downtime_s.",
-        _outages,
+        _measure_outages,
         statistics=True,
         label="VM outage",
         category="failure",
@@ -210,7 +212,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "vCPUs of the instances that were rejected because no host had room, as a share of all that were "
         "requested by loads after the warm-up (ecs.instance_requested).",
-        _rejected_cores,
+        _measure_rejected_cores,
         label="vCPUs rejected",
         category="share",
         better="lower",
@@ -220,7 +222,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.migration_downtime_s",
         "s",
         "How long a live migration paused its instance (ecs.migrated: downtime_s), also one that failed afterwards.",
-        _paused,
+        _measure_migration_downtime,
         statistics=True,
         label="VM migration downtime",
         category="duration",
@@ -233,7 +235,7 @@ METRICS: tuple[Metric, ...] = (
         "Time from a load's request for an instance until its program runs (ecs.operation: run, unless rejected). One "
         "that had not started by the end of the run counts with the time until then. Those of web applications are in "
         "ace.start_s. " + FAILURES_COUNT,
-        _starts,
+        _measure_start_times,
         statistics=True,
         label="VM start time",
         category="duration",
@@ -325,7 +327,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Requests of loads that timed out after the warm-up, such as for an instance that never started (ecs.operation "
         "with RequestTimeout or Throttling). They are not in ecs.start_s.",
-        _timeouts,
+        _count_timeouts,
         label="ECS requests timed out",
         category="failure",
         better="lower",
@@ -353,7 +355,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Mean share of the CPU time that instances could use and did not get, because others on their host wanted "
         "it too, after the warm-up (ecs.cpu_time: stolen_s / wanted_s).",
-        _stolen,
+        _measure_stolen_ratio,
         label="CPU steal time",
         category="share",
         better="lower",

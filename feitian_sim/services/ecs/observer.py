@@ -70,7 +70,7 @@ class ActiveMaster(ActiveLeader[Term]):
         """Emit, for checkers, the master's work in progress, and where the hosts differ from its records."""
         if self.term is None:
             return
-        controller, found = self.term.controller, list(self.term.requests.unfinished())
+        controller, found = self.term.controller, list(self.term.requests.list_unfinished())
         there = {(host.machine.name, guest.id, guest.boot) for host in hosts for guest in host.guests.values()}
         placed = {(each.host, each.id, each.boot) for each in controller.instances.values() if each.host}
         for host, name, boot in sorted(there ^ placed):

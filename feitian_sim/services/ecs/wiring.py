@@ -147,7 +147,7 @@ class EcsCell:
         self._count = self.config.hosts.count or len(self.hosts)
         role = {"instances": self._count, "resources": self._resources, "program": HOST_ROLE}
         service = ServiceDescription.model_validate({"name": _HOSTS, "user": _USER, "roles": {"host": role}})
-        self._fuxi.client(machine, _USER, owner).submit_service(_HOSTS, service, self._submitted)
+        self._fuxi.client(machine, _USER, owner).submit_service(_HOSTS, service, self._on_submitted)
         self._sim.process(self._write_images(machine))
 
     @cached_property
@@ -155,7 +155,7 @@ class EcsCell:
         """Resources of a host."""
         return self.config.hosts.resources_in(self._context.datacenter.config)
 
-    def _submitted(self, answer: object) -> None:
+    def _on_submitted(self, answer: object) -> None:
         if not isinstance(answer, Submitted):
             raise ScenarioError(f"ecs: Fuxi rejects the hosts: {answer}")
 

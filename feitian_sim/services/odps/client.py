@@ -106,9 +106,9 @@ class OdpsClient:
             query = reported.query
         if query.state == "failed":
             raise OdpsError(query.code, query.error)
-        return Answer(query.id, (yield from self._rows(query, until_ns)))
+        return Answer(query.id, (yield from self._read_rows(query, until_ns)))
 
-    def _rows(self, query: Query, until_ns: int | None) -> Generator[Any, Any, pa.Table | None]:
+    def _read_rows(self, query: Query, until_ns: int | None) -> Generator[Any, Any, pa.Table | None]:
         """Read a query's result files from Pangu; return None if there are none or their rows are not modelled."""
         if not query.files:
             return None

@@ -17,7 +17,7 @@ _NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seco
 _SKEW_FACTOR = 2
 
 
-def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
+def explain_statement(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
     """Return the output of EXPLAIN: the column names, and one row per stage.
 
     The times are those of the stage's average and slowest task instance, on an idle machine.
@@ -29,14 +29,14 @@ def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...],
         rows.append(
             (
                 stage.name,
-                ", ".join(_source(stage_input, stage) for stage_input in stage.inputs) or "nothing",
+                ", ".join(_describe_source(stage_input, stage) for stage_input in stage.inputs) or "nothing",
                 str(cost.instances),
                 rounded_size(cost.read_bytes),
                 f"{stage.rows_estimate:.0f}",
                 rounded_size(int(stage.bytes_estimate)),
                 f"{cost.compute_ns / SECOND:.1f}",
                 f"{cost.max_compute_ns / SECOND:.1f}",
-                "; ".join(_decisions(stage)),
+                "; ".join(_list_decisions(stage)),
                 stage.sql,
             )
         )
@@ -47,7 +47,7 @@ def describe_plan(compiled: Compiled) -> str:
     """Return the joins, pruning, skew and parallelism of a query as a phrase; empty if there was nothing to choose."""
     assert compiled.plan is not None, "only a query has a plan"
     stages = {stage.name: stage for stage in compiled.plan.stages}
-    phrases = [decision for stage in stages.values() for decision in _decisions(stage)]
+    phrases = [decision for stage in stages.values() for decision in _list_decisions(stage)]
     for stage in stages.values():
         phrases += _describe_pruning(stage, compiled)
         shuffled = [stages[source.stage] for source in stage.inputs_by("shuffle")]
@@ -62,7 +62,7 @@ def describe_plan(compiled: Compiled) -> str:
     return "; ".join(phrases)
 
 
-def _decisions(stage: Stage) -> list[str]:
+def _list_decisions(stage: Stage) -> list[str]:
     return list(dict.fromkeys(operator.decision for operator in stage.operators if operator.decision))
 
 
@@ -79,7 +79,7 @@ def _describe_pruning(stage: Stage, compiled: Compiled) -> Iterator[str]:
             yield f"reads {len(scan.partitions):,} of {len(partitions):,} partitions of {scan.table}{hint}"
 
 
-def _source(stage_input: TableInput | StageInput, stage: Stage) -> str:
+def _describe_source(stage_input: TableInput | StageInput, stage: Stage) -> str:
     if isinstance(stage_input, TableInput):
         partitions = f" ({len(stage_input.partitions)} partitions)" if stage_input.partitions is not None else ""
         return f"{stage_input.table}{partitions}"

@@ -41,14 +41,14 @@ def _engine() -> Any:
 
 
 @lru_cache(maxsize=256)
-def _parsed(text: str) -> Any:
+def _parse(text: str) -> Any:
     from sqlglot import parse_one
 
     return parse_one(text, read="hive")
 
 
 @CachedQueries
-def _rows(sql: str, tables: Mapping[str, Any]) -> Any:
+def _run_reference_query(sql: str, tables: Mapping[str, Any]) -> Any:
     """Run a query on whole tables in the reference engine, and return the result."""
     engine = _engine()
     for name, table in tables.items():
@@ -61,14 +61,14 @@ def _rows(sql: str, tables: Mapping[str, Any]) -> Any:
 
 
 @lru_cache(maxsize=16)
-def _table(columns: str, text: str) -> Any:
+def _build_table(columns: str, text: str) -> Any:
     """Build an Arrow table from SQL column definitions and rows in CSV format."""
     import pyarrow as pa
 
     engine = _engine()
     names, *rows = csv.reader(io.StringIO(text))
     texts = pa.table([[row[at] or None for row in rows] for at in range(len(names))], names=names)
-    engine.execute(_parsed(f"CREATE TABLE reported ({columns})").sql(dialect="duckdb"))
+    engine.execute(_parse(f"CREATE TABLE reported ({columns})").sql(dialect="duckdb"))
     engine.register("texts", texts)
     engine.execute("INSERT INTO reported SELECT * FROM texts")
     found = engine.sql("SELECT * FROM reported").to_arrow_table()
@@ -77,7 +77,7 @@ def _table(columns: str, text: str) -> Any:
     return found
 
 
-def _inserted(before: Any, rows: Any, insert: Any) -> Any:
+def _apply_insert(before: Any, rows: Any, insert: Any) -> Any:
     """Return a table after the statement ``insert`` has written ``rows``.
 
     As in Hive, an overwrite replaces only the partition that it names, or else those for which it has rows.
@@ -132,20 +132,20 @@ class AnswersAreRight(Invariant):
 
     @on("odps.table_preloaded")
     def _on_report(self, now_ns: int, fact: facts.TablePreloaded) -> None:
-        self._states[fact.table] = [(now_ns, _table(fact.columns, fact.text))]
+        self._states[fact.table] = [(now_ns, _build_table(fact.columns, fact.text))]
 
     @on("odps.statement_started")
     def _on_started(self, now_ns: int, fact: facts.StatementStarted) -> None:
         self._requested[fact.query] = now_ns, fact.text
 
     @on("odps.query_ended")
-    def _ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
+    def _on_query_ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
         """Apply a committed write statement to the reference tables."""
         from sqlglot import exp
 
         if fact.code or fact.query not in self._requested:
             return
-        tree = _parsed(self._requested[fact.query][1])
+        tree = _parse(self._requested[fact.query][1])
         if not isinstance(tree, exp.Insert | exp.Create):
             return
         self._committed.add(fact.query)
@@ -155,16 +155,19 @@ class AnswersAreRight(Invariant):
             return
         # Statements of a checked load read tables that never change.
         sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
-        rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states.setdefault(tree.this.name, [])
+        rows, states = (
+            _run_reference_query(tree.expression.sql(dialect="duckdb"), sources),
+            self._states.setdefault(tree.this.name, []),
+        )
         if isinstance(tree, exp.Create):
             states.append((now_ns, rows))
         elif states[-1][1] is None:
             self.violate(now_ns, f"{fact.query} inserts into {tree.this.name}, which was dropped")
         else:
-            states.append((now_ns, _inserted(states[-1][1], rows, tree)))
+            states.append((now_ns, _apply_insert(states[-1][1], rows, tree)))
 
     @on("odps.statement")
-    def _answered(self, now_ns: int, fact: facts.StatementEnded) -> None:
+    def _on_statement_ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
         """Compare the reply to a client with what was committed, and apply an acknowledged drop."""
         requested_ns, text = self._requested[fact.query]
         if fact.error and fact.error not in _UNDECIDED:
@@ -180,19 +183,19 @@ class AnswersAreRight(Invariant):
                 states.append((now_ns, None))
 
     @on("odps.rows_read")
-    def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
+    def _on_rows_read(self, now_ns: int, fact: facts.RowsRead) -> None:
         from sqlglot import exp
 
         requested_ns, text = self._requested[fact.query]
-        tree = _parsed(text)
+        tree = _parse(text)
         names = list(dict.fromkeys(table.name for table in tree.find_all(exp.Table) if table.name in self._states))
         _, *reported = csv.reader(io.StringIO(fact.text))
         wrong = ""
         self.evaluated += 1
-        for number, states in enumerate(product(*(self._between(name, requested_ns) for name in names))):
+        for number, states in enumerate(product(*(self._list_versions_since(name, requested_ns) for name in names))):
             if self.excuse("too-many-table-states", number == _MAX_STATES):
                 return
-            rows = _rows(tree.sql(dialect="duckdb"), dict(zip(names, states, strict=True)))
+            rows = _run_reference_query(tree.sql(dialect="duckdb"), dict(zip(names, states, strict=True)))
             right = list(zip(*rows.to_pydict().values(), strict=True))
             if not tree.args.get("order"):
                 right.sort(key=str)
@@ -202,7 +205,7 @@ class AnswersAreRight(Invariant):
             wrong = wrong or f"{text!r} is answered with {reported[:5]}; the reference has {right[:5]}"
         self.violate(now_ns, wrong or f"{text!r} is answered, although its table was dropped")
 
-    def _between(self, name: str, since_ns: int) -> Iterator[Any]:
+    def _list_versions_since(self, name: str, since_ns: int) -> Iterator[Any]:
         """Yield each version of a table's rows that was current at or after ``since_ns``."""
         states = self._states[name]
         for number, (_, rows) in enumerate(states):
@@ -238,7 +241,7 @@ class OneOutputCounts(Invariant):
         self._files: dict[str, str] = {}
 
     @on("odps.files_committed")
-    def _committed(self, now_ns: int, fact: facts.FilesCommitted) -> None:
+    def _on_files_committed(self, now_ns: int, fact: facts.FilesCommitted) -> None:
         self.evaluated += 1
         if self._files.setdefault(fact.query, fact.files) != fact.files:
             self.violate(now_ns, f"{fact.query} is committed with {fact.files} after {self._files[fact.query]}")
@@ -294,7 +297,7 @@ class StatementsEnd(Invariant):
         self._open[fact.query] = now_ns
 
     @on("odps.statement")
-    def _ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
+    def _on_statement_ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
         started_ns = self._open.pop(fact.query)
         if started_ns < self._healed_ns + self._bound_ns:
             return
@@ -304,9 +307,9 @@ class StatementsEnd(Invariant):
 
     def settled(self, now_ns: int) -> bool:
         """Whether the core machines are yet to heal, or else no statement is pending."""
-        return not self._late(now_ns, 0)
+        return not self._find_overdue(now_ns, 0)
 
-    def _late(self, now_ns: int, bound_ns: int) -> list[str]:
+    def _find_overdue(self, now_ns: int, bound_ns: int) -> list[str]:
         """Return the pending statements that have waited at least ``bound_ns`` since the core machines healed."""
         return [
             query for query, started_ns in self._open.items() if max(started_ns, self._healed_ns) <= now_ns - bound_ns
@@ -314,7 +317,7 @@ class StatementsEnd(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Report each statement that has been pending for longer than the time bound."""
-        for query in self._late(now_ns, self._bound_ns):
+        for query in self._find_overdue(now_ns, self._bound_ns):
             if not self._recoverable.rejection_reason():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9
                 self.violate(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")

@@ -27,7 +27,7 @@ from feitian_sim.services.odps.costs import compute_time_ns, operator_time_ns
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.catalogue import Column
-from feitian_sim.services.odps.sql.errors import suggestion
+from feitian_sim.services.odps.sql.errors import suggest_name
 from feitian_sim.services.odps.sql.operators import Operator, RowCount
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
 from feitian_sim.services.odps.stage_program import DataStage, Taken, Target
@@ -77,14 +77,14 @@ class ProgramStage(DataStage):
         compute_ns = compute_time_ns(self._costs, self.read_bytes(instance), taken_bytes)
         try:
             if isinstance(source, TableInput):
-                rows = self._scanned(source, files).to_pylist()
+                rows = self._read_splits(source, files).to_pylist()
                 pairs = [(repr(key), key, value) for row in rows for key, value in self._own.map(row)]
                 return DataOutput(compute_ns, Pairs(pairs))
             assert self._target is not None, "a program writes to a table"
             pair_count = sum(len(part.pairs) for parts in taken.values() for part in parts)
             counts = {operator.rows: pair_count for operator in self.stage.operators}
             compute_ns += operator_time_ns(self._costs, self.stage, counts)
-            return self._written(compute_ns, self._reduced(taken, self._target), self._target)
+            return self._build_output(compute_ns, self._reduce(taken, self._target), self._target)
         except (TypeError, ValueError, pa.ArrowException) as error:
             if any(frame.f_code.co_name in (_MAP, _REDUCE) for frame, _ in walk_tb(error.__traceback__)):
                 # A bug in the program, not a row that does not fit: it ends the run, which names its line.
@@ -92,7 +92,7 @@ class ProgramStage(DataStage):
             method = _MAP if isinstance(source, TableInput) else _REDUCE
             raise SimulatedError(f"{place_of(self._own, method)}: {type(self._own).__name__}.{method}: {error}") from None
 
-    def _reduced(self, taken: Taken, target: Target) -> pa.Table:
+    def _reduce(self, taken: Taken, target: Target) -> pa.Table:
         pairs = [pair for parts in taken.values() for part in parts for pair in part.pairs]
         pairs.sort(key=lambda pair: pair[0])
         rows: list[tuple[Any, ...]] = []
@@ -126,7 +126,7 @@ def plan_of(
     for name in (source, target):
         table = catalogue.schema(name)
         if table is None:
-            raise OdpsError(errors.NO_TABLE, f"there is no table {name}{suggestion(name, catalogue.names())}")
+            raise OdpsError(errors.NO_TABLE, f"there is no table {name}{suggest_name(name, catalogue.names())}")
         tables.append(table)
     if tables[1].partitioned_by:
         raise OdpsError(errors.SEMANTICS, f"{target} is partitioned: a program writes to a table without partitions")

@@ -72,7 +72,7 @@ class OdpsMaster(ElectedServer[Term]):
         super().__init__(process, parts.election, "not the elected master of ODPS")
         self._sim = sim
         self._parts = parts
-        process.daemon.export("odps.queries_waiting_count", self._queries_waiting)
+        process.daemon.export("odps.queries_waiting_count", self._count_waiting_queries)
         self._pending_calls = PendingCalls()
         handlers: dict[type, Handler] = {
             m.RunStatement: lambda term, call: term.admit(call),
@@ -92,19 +92,19 @@ class OdpsMaster(ElectedServer[Term]):
         term.warehouse.log.close()
         self._pending_calls.fail_all("not the elected master of ODPS any more")
 
-    def _queries_waiting(self) -> float:
+    def _count_waiting_queries(self) -> float:
         return math.nan if self.term is None else self.term.queries.waiting
 
     def _run(self, term: Term, call: IncomingCall) -> None:
         """Compile a statement, which takes CPU time, then execute it."""
 
-        def compiled() -> None:
+        def on_compiled() -> None:
             if self.term is term:
                 term.statements.serve(call)
 
         # A call that was queued when its term ended has been answered.
         if not call.answered:
-            self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
+            self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, on_compiled)
 
     def elected(self) -> None:
         """Start a leadership term: load the records from the log, then serve requests."""

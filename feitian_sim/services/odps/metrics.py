@@ -44,7 +44,7 @@ def _latency(statements: LoadRequests) -> Durations | None:
     return statements.latency(statements.succeeded() | ~statements.answered)
 
 
-def _failed(tables: Tables) -> Measured:
+def _count_failures(tables: Tables) -> Measured:
     found, statements = tables.settled(_STATEMENT), load_requests(tables)
     if not found and statements is None:
         return None
@@ -52,7 +52,7 @@ def _failed(tables: Tables) -> Measured:
     return float(dropped + (np.count_nonzero(found["error"] != "") if found else 0))
 
 
-def _waited(tables: Tables) -> Measured:
+def _measure_waits(tables: Tables) -> Measured:
     return tables.durations(tables.settled(_STARTED).get("waited_s"), _STARTED)
 
 
@@ -64,7 +64,7 @@ def _read(tables: Tables) -> Measured:
     return AtLeast(read_bytes) if tables.count("run.unfinished", ends_as=_STARTED) else read_bytes
 
 
-def _stored(tables: Tables) -> Measured:
+def _sum_stored_bytes(tables: Tables) -> Measured:
     found = tables.columns(_PROJECTS)
     if not found:
         return None
@@ -134,7 +134,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Statements after the warm-up that were dropped or ended with an error, invalid ones included (odps.statement, "
         "workloads.dropped).",
-        _failed,
+        _count_failures,
         label="ODPS failed statements",
         category="failure",
         better="lower",
@@ -145,7 +145,7 @@ METRICS: tuple[Metric, ...] = (
         "Time that queries have waited for others of their project before their jobs started, after the warm-up "
         "(odps.query_started). One that still waits counts with the time until the end of the run. The wait for "
         "resources of Fuxi comes after it.",
-        _waited,
+        _measure_waits,
         label="ODPS quota wait",
         category="duration",
         better="lower",
@@ -164,7 +164,7 @@ METRICS: tuple[Metric, ...] = (
         "odps.stored_bytes",
         "B",
         "Bytes in the tables of all projects at the end (odps.projects).",
-        _stored,
+        _sum_stored_bytes,
         label="ODPS table size",
         category="level",
     ),

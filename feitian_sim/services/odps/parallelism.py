@@ -9,7 +9,7 @@ from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.sql.operators import Operator, RowCount
 from feitian_sim.services.odps.sql.skew import instances_per_key
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput
-from feitian_sim.services.odps.stored_table import StoredTable, scanned_bytes
+from feitian_sim.services.odps.stored_table import StoredTable, sum_scanned_bytes
 
 #: Source: MaxCompute's guide "Merge small files".
 _FILES_PER_INSTANCE = 100
@@ -54,7 +54,7 @@ def _count_instances(
         return 1
     if stage.scans:
         files = {path for scan in stage.scans for path in tables[scan.table.lower()].files_for(scan)}
-        return max(1, -(-scanned_bytes(stage, tables) // config.split), -(-len(files) // _FILES_PER_INSTANCE))
+        return max(1, -(-sum_scanned_bytes(stage, tables) // config.split), -(-len(files) // _FILES_PER_INSTANCE))
     if paired := stage.inputs_by("one-to-one"):
         return earlier[paired[0].stage].instances
     if config.exchange_instances is not None:

@@ -97,7 +97,7 @@ class Queries:
             compiled = self._parts.compiler.compile(query.project, query.text, self._warehouse)
         except OdpsError as error:
             # A table that it reads is gone.
-            self._fuxi.stop(_app(query.id), lambda _: None)
+            self._fuxi.stop(_name_job(query.id), lambda _: None)
             self._close(query, error.code, error.text)
             return
         self._compiled[query.id] = compiled
@@ -109,12 +109,12 @@ class Queries:
         """Record a query; once that is durable, answer the call and start the query."""
         reply = call.promise(m.StatementStatus(query))
 
-        def durable() -> None:
+        def on_durable() -> None:
             reply()
             self._admit(query, is_new=True)
 
         self._compiled[query.id] = compiled
-        self._log.write((query,), durable)
+        self._log.write((query,), on_durable)
 
     def _admit(self, query: Query, *, is_new: bool = False) -> None:
         """Admission control: run a query, or queue it behind others of its project. ``is_new``: it has not waited yet."""
@@ -140,7 +140,7 @@ class Queries:
             is_for_table=target is not None,
         )
         job = self._parts.builder.job(
-            _app(query.id),
+            _name_job(query.id),
             compiled.plan,
             compiled.tables,
             folder=_folder(query),
@@ -162,7 +162,9 @@ class Queries:
         )
         self._sim.emit(started)
         self._sim.emit(JobSent(load="", job=job.name, template=""))
-        self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
+        self._fuxi.submit(
+            job.name, "job", job, partial(self._on_submitted, query.id), group=config.projects[project].group
+        )
 
     def _target(self, compiled: Compiled) -> Target | None:
         """The table that a query writes to."""
@@ -176,15 +178,15 @@ class Queries:
             return Target(tuple((column.name, column.type) for column in statement.schema.columns))
         return None
 
-    def _submitted(self, query: str, answer: object) -> None:
+    def _on_submitted(self, query: str, answer: object) -> None:
         if isinstance(answer, Submitted):
-            self._fuxi.end_of(_app(query), partial(self._job_ended, query))
+            self._fuxi.end_of(_name_job(query), partial(self._on_job_ended, query))
         else:
             self._fail(query, errors.FAILED, str(answer))
 
     # Completion
 
-    def _job_ended(self, query: str, status: object) -> None:
+    def _on_job_ended(self, query: str, status: object) -> None:
         """Handle the end of a query's job: fail the query unless its result has been committed."""
         if self._log.all(Query)[query].state == "running":
             reason = status.reason if isinstance(status, Status) else str(status)
@@ -200,7 +202,7 @@ class Queries:
     def _close(self, query: Query, code: str, text: str) -> None:
         failed = replace(query, state="failed", code=code, error=text)
         self._note_rows(query, 0)
-        self._log.write((failed,), lambda: self._ended(failed))
+        self._log.write((failed,), lambda: self._on_query_ended(failed))
 
     def _note_rows(self, query: Query, rows: int) -> None:
         if self._parts.ends.get(query.id, 0) is not None:
@@ -212,7 +214,7 @@ class Queries:
         if rows is not None:
             self._sim.emit(QueryEnded(query.id, query.project, query.started_ns, query.code, rows))
 
-    def _ended(self, query: Query) -> None:
+    def _on_query_ended(self, query: Query) -> None:
         """Clean up after a query's outcome is durable: admit the next queued query and answer waiting calls."""
         project = query.project
         self._compiled.pop(query.id, None)
@@ -230,7 +232,9 @@ class Queries:
     def _discard_result(self, query: Query) -> None:
         """Delete the files of a query whose failure is durable, once its job has ended."""
         warehouse = self._warehouse
-        self._fuxi.end_of(_app(query.id), lambda _: warehouse.owner.process(warehouse.delete_files_in(_folder(query))))
+        self._fuxi.end_of(
+            _name_job(query.id), lambda _: warehouse.owner.process(warehouse.delete_files_in(_folder(query)))
+        )
 
     def query(self, call: IncomingCall) -> None:
         """Handle a long poll for a query: reply when the query has ended, or when the poll expires."""
@@ -274,25 +278,25 @@ class Queries:
         self._note_rows(query, sum(file.rows for file in requested.files))
         finished = replace(query, state="finished")
 
-        def durable() -> None:
+        def on_durable() -> None:
             self._sim.trace(FilesCommitted, query.id, " ".join(file.path for file in requested.files))
-            self._ended(finished)
+            self._on_query_ended(finished)
             done()
 
         statement = compiled.statement
         if isinstance(statement, s.Query):
             columns = tuple((column.name, column.type) for column in statement.columns)
             finished = replace(finished, files=tuple(file.path for file in requested.files), columns=columns)
-            self._log.write((finished,), durable)
+            self._log.write((finished,), on_durable)
         else:
-            table, partitions = self._written(query, compiled, requested)
+            table, partitions = self._apply_writes(query, compiled, requested)
             self._check_quota(query.project, table, partitions)
-            self._warehouse.change("insert", table, partitions, more=(finished,), then=durable)
+            self._warehouse.change("insert", table, partitions, more=(finished,), then=on_durable)
 
-    def _written(self, query: Query, compiled: Compiled, requested: m.CommitQuery) -> tuple[Table, list[Partition]]:
+    def _apply_writes(self, query: Query, compiled: Compiled, requested: m.CommitQuery) -> tuple[Table, list[Partition]]:
         """The table after the query's writes, and its changed partitions."""
         statement = compiled.statement
-        name = statement.table if isinstance(statement, s.Insert) else _created(statement).schema.name
+        name = statement.table if isinstance(statement, s.Insert) else _as_create_table(statement).schema.name
         stored = self._warehouse.find(query.project, name)
         if isinstance(statement, s.CreateTable):
             if stored is not None:
@@ -360,7 +364,7 @@ def _folder(query: Query) -> str:
     return f"{FOLDER}/{query.project}/{query.id}"
 
 
-def _app(query: str) -> str:
+def _name_job(query: str) -> str:
     """The name of a query's job."""
     return f"odps.{query}"
 
@@ -375,7 +379,7 @@ def _layout(table: Table) -> tuple[object, ...]:
     return table.columns, table.partitioned_by
 
 
-def _created(statement: s.Statement) -> s.CreateTable:
+def _as_create_table(statement: s.Statement) -> s.CreateTable:
     assert isinstance(statement, s.CreateTable), "only INSERT and CREATE TABLE write to a table"
     return statement
 

@@ -18,7 +18,7 @@ from feitian_sim.services.odps.map_reduce import MapReduceProgram, ProgramStage
 from feitian_sim.services.odps.sql.skew import instance_shares
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
 from feitian_sim.services.odps.stage_program import DataStage, SizedStage, TableFile, Target, pattern_of
-from feitian_sim.services.odps.stored_table import StoredTable, scanned_bytes
+from feitian_sim.services.odps.stored_table import StoredTable, sum_scanned_bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class JobBuilder:
         found: dict[Stage, StageCost] = {}
         for stage in plan.stages:
             count = stage.instances
-            scanned = scanned_bytes(stage, tables)
+            scanned = sum_scanned_bytes(stage, tables)
             taken = np.zeros(count, dtype=np.int64)
             for stage_input in stage.inputs:
                 if isinstance(stage_input, StageInput):
@@ -62,7 +62,7 @@ class JobBuilder:
 
     def read_bytes(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> int:
         """Return the table bytes that a query reads, counting only the partitions and columns that it needs."""
-        return sum(scanned_bytes(stage, tables) for stage in plan.stages)
+        return sum(sum_scanned_bytes(stage, tables) for stage in plan.stages)
 
     def _external_sort(self, stage: Stage) -> ExternalSort | None:
         """Return how a stage that sorts its shuffled input spills what exceeds the memory of a worker."""
@@ -110,18 +110,18 @@ class JobBuilder:
                     stage.name,
                     count,
                     self._vector,
-                    edges=_edges(stage, places, sources, count),
+                    edges=_build_edges(stage, places, sources, count),
                     files=tuple(files),
                     split_bytes=max(1, -(-total_bytes // count)) if files else 0,
                     combines_splits=True,
                     sort=self._external_sort(stage),
                     output_path=folder if is_last else "",
-                    program=self._program(stage, tables, files, sources, by_size, target if is_last else None, own),
+                    program=self._build_program(stage, tables, files, sources, by_size, target if is_last else None, own),
                 )
             )
         return JobPlan(name, tuple(tasks), committer=committer)
 
-    def _program(
+    def _build_program(
         self,
         stage: Stage,
         tables: Mapping[str, StoredTable],
@@ -132,7 +132,7 @@ class JobBuilder:
         own: MapReduceProgram | None,
     ) -> SizedStage:
         stored_bytes = sum(file.size_bytes for file in files.values())
-        read_bytes = scanned_bytes(stage, tables)
+        read_bytes = sum_scanned_bytes(stage, tables)
         width = read_bytes / stored_bytes if stored_bytes else 0.0
         if by_size:
             return SizedStage(stage, self._config, width)
@@ -141,7 +141,9 @@ class JobBuilder:
         return DataStage(*parts) if own is None else ProgramStage(own, *parts)
 
 
-def _edges(stage: Stage, places: Mapping[str, int], sources: Mapping[str, Stage], instances: int) -> tuple[EdgePlan, ...]:
+def _build_edges(
+    stage: Stage, places: Mapping[str, int], sources: Mapping[str, Stage], instances: int
+) -> tuple[EdgePlan, ...]:
     """Return a stage's edges from earlier stages. A stage read twice with the same pattern gets one edge."""
     edges = []
     for source in stage.inputs:

@@ -16,9 +16,9 @@ from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 from feitian_sim.services.odps.loads.queries import statements_of
 from feitian_sim.services.odps.sql import SqlError, Statement, Tables, TableSchema, compile_statement
-from feitian_sim.services.odps.sql.errors import suggestion
+from feitian_sim.services.odps.sql.errors import suggest_name
 from feitian_sim.services.odps.sql.statements import CreateTable, DropTable, SetFlag
-from feitian_sim.services.odps.tables import first_schema
+from feitian_sim.services.odps.tables import load_initial_schema
 
 #: The flags of Hive, Spark and MaxCompute that each key of ``odps`` stands for.
 _FLAGS = {
@@ -72,7 +72,7 @@ def lint_statements(scenario: LintContext) -> Iterator[Problem]:
         for index, table in enumerate(odps.tables):
             try:
                 if table.project == project:
-                    tables[table.name.lower()] = first_schema(table, scenario.data_file)
+                    tables[table.name.lower()] = load_initial_schema(table, scenario.data_file)
             except ScenarioError as error:
                 yield scenario.problem(
                     ("odps", "tables", index), f"{error}; the SQL of project {project} was not checked"
@@ -169,4 +169,4 @@ def _apply(statement: Statement | None, tables: dict[str, TableSchema], *, order
 
 
 def _no_table(name: str, known: Sequence[str]) -> SqlError:
-    return SqlError(f"no table {name}{suggestion(name, known)}", code=errors.NO_TABLE)
+    return SqlError(f"no table {name}{suggest_name(name, known)}", code=errors.NO_TABLE)

@@ -122,9 +122,9 @@ class DataStage(SizedStage):
         relations: dict[str, pa.Table] = {}
         for stage_input in self.stage.inputs:
             if isinstance(stage_input, TableInput):
-                relations[stage_input.name] = self._scanned(stage_input, files)
+                relations[stage_input.name] = self._read_splits(stage_input, files)
             else:
-                relations[stage_input.name] = self._taken(stage_input, taken)
+                relations[stage_input.name] = self._concatenate_input(stage_input, taken)
         broadcast = [relations[source.name] for source in self.stage.inputs_by("broadcast")]
         broadcast_bytes = sum(Rows(side).size_bytes for side in broadcast)
         if error := map_join_error(self._config, self.stage, sum(map(len, broadcast)), broadcast_bytes):
@@ -135,9 +135,9 @@ class DataStage(SizedStage):
         compute_ns += operator_time_ns(self._costs, self.stage, count_rows(self.stage, instance.number, relations, table))
         if self._target is None:
             return DataOutput(compute_ns, Rows(table, self.stage.shuffle_by))
-        return self._written(compute_ns, table, self._target)
+        return self._build_output(compute_ns, table, self._target)
 
-    def _scanned(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
+    def _read_splits(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
         """Return the rows in a task instance's file splits of a table, with the partition columns filled in."""
         types = self._types[scan.name]
         schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in scan.columns])
@@ -157,7 +157,7 @@ class DataStage(SizedStage):
             parts.append(pa.table(columns, schema=schema))
         return pa.concat_tables(parts)
 
-    def _taken(self, stage_input: StageInput, taken: Taken) -> pa.Table:
+    def _concatenate_input(self, stage_input: StageInput, taken: Taken) -> pa.Table:
         parts = [part.table for part in taken.get((stage_input.stage, pattern_of(self.stage, stage_input)), ())]
         if not parts:
             columns = self._sources[stage_input.stage].columns
@@ -165,7 +165,7 @@ class DataStage(SizedStage):
         # An empty output may have the null type where the others have a real one.
         return pa.concat_tables(parts, promote_options="permissive")
 
-    def _written(self, compute_ns: int, table: pa.Table, target: Target) -> DataOutput:
+    def _build_output(self, compute_ns: int, table: pa.Table, target: Target) -> DataOutput:
         """Convert rows to the target table's format: columns matched by position, one file per partition."""
         own = len(target.columns)
         try:

@@ -17,7 +17,7 @@ from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.costs import map_join_error
 from feitian_sim.services.odps.errors import OdpsError
-from feitian_sim.services.odps.explain import explained
+from feitian_sim.services.odps.explain import explain_statement
 from feitian_sim.services.odps.queries import Queries, QueryContext, table_of
 from feitian_sim.services.odps.records import Partition, Query, partition_id
 from feitian_sim.services.odps.sql import statements as s
@@ -119,17 +119,17 @@ class Statements:
             case s.ShowTables():
                 return ("table",), tuple((stored_table.table.name,) for stored_table in self._warehouse.tables(project))
             case s.ShowPartitions():
-                stored = self._table(project, statement.table)
+                stored = self._get_table(project, statement.table)
                 return ("partition",), tuple((partition.id.partition("/")[2],) for partition in stored.partitions)
             case s.Describe():
-                return ("column", "type", "comment"), _described(self._table(project, statement.table))
+                return ("column", "type", "comment"), _describe_table(self._get_table(project, statement.table))
             case s.Explain():
-                return explained(compiled, self._parts.builder)
+                return explain_statement(compiled, self._parts.builder)
             case s.SetFlag():
                 return (), ()
         return None
 
-    def _table(self, project: str, name: str) -> StoredTable:
+    def _get_table(self, project: str, name: str) -> StoredTable:
         stored = self._warehouse.find(project, name)
         if stored is None:
             raise OdpsError(errors.NO_TABLE, f"there is no table {name} in project {project}")
@@ -153,12 +153,12 @@ class Statements:
                 else:
                     raise OdpsError(errors.NO_TABLE, f"there is no table {statement.table} in project {project}")
             case s.SetLifecycle():
-                table = self._table(project, statement.table).table
+                table = self._get_table(project, statement.table).table
                 self._warehouse.change(
                     "lifecycle", replace(table, lifecycle_days=statement.days), more=(record,), then=done
                 )
             case s.AddPartitions() | s.DropPartitions():
-                self._change_partitions(self._table(project, statement.table), statement, record, done)
+                self._change_partitions(self._get_table(project, statement.table), statement, record, done)
             case _:
                 raise AssertionError(f"a statement without a handler: {statement}")
 
@@ -219,7 +219,7 @@ def _check_memory(plan: QueryPlan, config: OdpsConfig) -> None:
             raise OdpsError(errors.RUNTIME, error)
 
 
-def _described(stored: StoredTable) -> tuple[tuple[str, ...], ...]:
+def _describe_table(stored: StoredTable) -> tuple[tuple[str, ...], ...]:
     table = stored.table
     rows = sum(rows for partition in stored.partitions for _, _, rows in partition.files)
     lifecycle = f", deleted after {table.lifecycle_days} days without a change" if table.lifecycle_days else ""

@@ -49,7 +49,7 @@ class StoredTable:
         return plain_sum(size for name, size in sizes.items() if name in wanted) / max(1e-9, plain_sum(sizes.values()))
 
 
-def scanned_bytes(stage: Stage, tables: Mapping[str, StoredTable]) -> int:
+def sum_scanned_bytes(stage: Stage, tables: Mapping[str, StoredTable]) -> int:
     """Return the table bytes that a stage reads, counting only the partitions and columns that it needs."""
     total_bytes = 0
     for scan in stage.scans:

@@ -27,14 +27,14 @@ from feitian_sim.services.odps.sql.types import arrow_type, type_name
 FirstPartition = tuple[tuple[str, ...], tuple[tuple[int, int, Rows | None], ...]]
 
 
-def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[Table, tuple[FirstPartition, ...]]:
+def load_initial_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[Table, tuple[FirstPartition, ...]]:
     """Load an initial table of the scenario with its partitions.
 
     Raises :class:`ScenarioError` if its file cannot be read or does not match the configuration.
     """
-    given = _columns(config)
+    given = _parse_columns(config)
     if config.file is None:
-        return _by_size(config, given)
+        return _build_from_statistics(config, given)
     rows = _read(config, data_file(config.file), given)
     keys = tuple(name.lower() for name in config.partitioned_by)
     for name in keys:
@@ -56,7 +56,7 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
         column_summaries(rows),
     )
     if not keys:
-        return table, (((), _files(rows, config.files)),)
+        return table, (((), _split_into_files(rows, config.files)),)
     texts = pa.table([rows.column(key).cast(pa.string()) for key in keys], names=list(keys))
     order = [(key, "ascending") for key in keys]
     partitions: list[FirstPartition] = []
@@ -67,13 +67,13 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
         mask = pc.equal(texts.column(keys[0]), values[0])
         for key, value in zip(keys[1:], values[1:], strict=True):
             mask = pc.and_(mask, pc.equal(texts.column(key), value))
-        partitions.append((values, _files(rows.filter(mask).select(own), config.files)))
+        partitions.append((values, _split_into_files(rows.filter(mask).select(own), config.files)))
     return table, tuple(partitions)
 
 
-def first_schema(config: TableConfig, data_file: Callable[[str], Path]) -> TableSchema:
+def load_initial_schema(config: TableConfig, data_file: Callable[[str], Path]) -> TableSchema:
     """Return an initial table's schema, reading its file only if ``columns`` is unset. Raises ScenarioError."""
-    columns = _columns(config)
+    columns = _parse_columns(config)
     if not columns and config.file is not None:
         rows = _read(config, data_file(config.file), (), schema_only=True)
         columns = tuple(Column(field.name, type_name(field.type)) for field in rows.schema)
@@ -84,7 +84,7 @@ def first_schema(config: TableConfig, data_file: Callable[[str], Path]) -> Table
     return TableSchema(config.name.lower(), tuple(by_name.values()), keys)
 
 
-def _columns(config: TableConfig) -> tuple[Column, ...]:
+def _parse_columns(config: TableConfig) -> tuple[Column, ...]:
     """Parse the column definitions in a table's configuration; empty if there are none."""
     if config.columns is None:
         return ()
@@ -141,14 +141,14 @@ def _nearest_type(kind: pa.DataType) -> pa.DataType:
         return pa.string()
 
 
-def _files(rows: pa.Table, count: int) -> tuple[tuple[int, int, Rows | None], ...]:
+def _split_into_files(rows: pa.Table, count: int) -> tuple[tuple[int, int, Rows | None], ...]:
     """The rows split into ``count`` consecutive files."""
     bounds = [rows.num_rows * number // count for number in range(count + 1)]
     parts = [Rows(rows.slice(first, end - first)) for first, end in pairwise(bounds)]
     return tuple((part.size_bytes, part.table.num_rows, part) for part in parts)
 
 
-def _distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
+def _count_distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
     """Return a column's distinct count: as configured, or else the maximum that its type and bounds allow."""
     if statistics.distinct is not None:
         return statistics.distinct
@@ -198,7 +198,7 @@ def _partition_shares(config: TableConfig, columns: tuple[Column, ...]) -> dict[
     return shares
 
 
-def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
+def _build_from_statistics(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
     """Build a table and its partitions from statistics alone, without actual rows."""
     assert config.rows is not None, "a table without a file has a number of rows"
     statistics = _statistics(config, columns)
@@ -206,7 +206,7 @@ def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, t
     summaries = []
     for column in columns:
         known = statistics[column.name]
-        distinct = len(shares[column.name]) if column.name in shares else _distinct(known, column.type)
+        distinct = len(shares[column.name]) if column.name in shares else _count_distinct(known, column.type)
         summaries.append(_summarize(column, known, distinct))
     name = config.name.lower()
     types = {column.name: column.type for column in columns}

@@ -110,7 +110,7 @@ class Warehouse:
         needed = {path for partition in partitions for path, _, _ in partition.files}
         unneeded = [path for path in sorted(old_files) if path not in needed]
         changes += map(UnusedFile, unneeded)
-        self.log.write(changes, lambda: self._changed(reason, table, partitions, gone, unneeded, then))
+        self.log.write(changes, lambda: self._on_table_changed(reason, table, partitions, gone, unneeded, then))
         self._watch_lifecycles()
 
     def drop(
@@ -122,9 +122,9 @@ class Warehouse:
         files = [path for partition in stored.partitions for path, _, _ in partition.files]
         changes = [*more, (Table, table.id), *((Partition, partition.id) for partition in stored.partitions)]
         changes += map(UnusedFile, files)
-        self.log.write(changes, lambda: self._changed(reason, table, (), stored.partitions, files, then))
+        self.log.write(changes, lambda: self._on_table_changed(reason, table, (), stored.partitions, files, then))
 
-    def _changed(
+    def _on_table_changed(
         self,
         reason: str,
         table: Table,

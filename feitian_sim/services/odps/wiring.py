@@ -30,7 +30,7 @@ from feitian_sim.services.odps.queries import FOLDER, QueryContext
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Table, partition_id
 from feitian_sim.services.odps.rows import as_csv
-from feitian_sim.services.odps.tables import FirstPartition, first_table
+from feitian_sim.services.odps.tables import FirstPartition, load_initial_table
 
 _USER = "odps"
 
@@ -66,7 +66,7 @@ class OdpsCell:
             MASTER_ROLE, lambda machine, _: OdpsMaster(sim, machine, parts), leads=lambda master: master.term is not None
         )
         self._clients = 0
-        self._tables = [first_table(table, context.data_file) for table in config.tables]
+        self._tables = [load_initial_table(table, context.data_file) for table in config.tables]
         self._ready = Latch()
         #: Calls its callback as soon as the scenario's initial tables have been loaded.
         self.when_ready = self._ready.when_open
@@ -103,7 +103,7 @@ class OdpsCell:
         client = self.client(machine, table.project, _USER, f"odps.load.{table.id}")
         yield from self._register(client, table, tuple(found))
         if table.has_rows and self._sim.facts.wants(TablePreloaded):
-            self._sim.emit(_reported(table, found, self.contents))
+            self._sim.emit(_build_preload_fact(table, found, self.contents))
 
     def _register(self, client: OdpsClient, table: Table, partitions: tuple[Partition, ...]) -> Generator[Any, Any, None]:
         """Register a table, retrying while no master is available or the capability has expired."""
@@ -172,7 +172,7 @@ class OdpsCell:
             self._sim.emit(Unfinished(QueryStarted.kind, "wait", "", started_ns, 1))
 
 
-def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TablePreloaded:
+def _build_preload_fact(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TablePreloaded:
     """Build the fact that reports all rows of a table to checkers."""
     parts = []
     for partition in partitions:

@@ -26,7 +26,7 @@ from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.kuafu.service_client import NameResolver
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.config import OssClientConfig
-from feitian_sim.services.oss.content import Content, content_of, etag_of, etag_of_parts, joined, part_of, size_of
+from feitian_sim.services.oss.content import Content, concatenate, content_of, etag_of, etag_of_parts, part_of, size_of
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
     ENTITY_TOO_LARGE,
@@ -123,17 +123,17 @@ class ObjectClient:
                 return CallError("reset", SERVICE, f"{INTERNAL_ERROR}: {reply.text}")
             return CallError("unavailable", SERVICE, reply.text) if reply.code == SERVICE_UNAVAILABLE else None
 
-        def answered(reply: Any) -> None:
+        def on_reply(reply: Any) -> None:
             done(OssError(reply.code, reply.text) if isinstance(reply, m.Rejected) else reply)
 
-        def failed(error: CallError) -> None:
+        def on_failure(error: CallError) -> None:
             if error.text.startswith(INTERNAL_ERROR):
                 done(OssError(INTERNAL_ERROR, error.text.partition(": ")[2]))
             else:
                 done(OssError(_CODES.get(error.kind, REQUEST_TIMEOUT), str(error)))
 
         left_ns = max(0, self._config.request_ns(self._sim.now, until_ns))
-        self._caller.call(_TARGET, message, left_ns, answered, failed, repeatable=repeatable, error_in=error_in)
+        self._caller.call(_TARGET, message, left_ns, on_reply, on_failure, repeatable=repeatable, error_in=error_in)
 
     def query(self, message: object, until_ns: int | None = None) -> Steps:
         """Send a request; returns its answer, at the latest at the time ``until_ns``. Raises :class:`OssError`."""
@@ -144,7 +144,7 @@ class ObjectClient:
             raise answer
         return answer
 
-    def _operation(self, op: str, bucket: str, steps: Steps, size_bytes: int = 0) -> Steps:
+    def _run_operation(self, op: str, bucket: str, steps: Steps, size_bytes: int = 0) -> Steps:
         """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         number = unfinished.start(start_ns, Operation.kind, op, self.load)
@@ -165,19 +165,19 @@ class ObjectClient:
 
     def create_bucket(self, bucket: str, versioning: Versioning = "") -> Steps:
         """Create a bucket. ``versioning="Enabled"``: it keeps the versions of its objects."""
-        yield from self._operation("create-bucket", bucket, self.query(m.CreateBucket(bucket, versioning)))
+        yield from self._run_operation("create-bucket", bucket, self.query(m.CreateBucket(bucket, versioning)))
 
     def delete_bucket(self, bucket: str) -> Steps:
         """Delete an empty bucket."""
-        yield from self._operation("delete-bucket", bucket, self.query(m.DeleteBucket(bucket)))
+        yield from self._run_operation("delete-bucket", bucket, self.query(m.DeleteBucket(bucket)))
 
     def set_versioning(self, bucket: str, versioning: Versioning) -> Steps:
         """Set a bucket's versioning state: ``Enabled`` keeps new object versions, and ``Suspended`` does not."""
-        yield from self._operation("set-versioning", bucket, self.query(m.SetVersioning(bucket, versioning)))
+        yield from self._run_operation("set-versioning", bucket, self.query(m.SetVersioning(bucket, versioning)))
 
     def list_buckets(self) -> Generator[Any, Any, tuple[m.BucketInfo, ...]]:
         """Return all buckets, sorted by name."""
-        listed: m.BucketsListed = yield from self._operation("list-buckets", "", self.query(m.ListBuckets()))
+        listed: m.BucketsListed = yield from self._run_operation("list-buckets", "", self.query(m.ListBuckets()))
         return listed.buckets
 
     # Objects
@@ -200,7 +200,7 @@ class ObjectClient:
             if size_bytes <= self._config.part
             else self._put_parts(bucket, key, content, conditions, until_ns)
         )
-        info: m.ObjectInfo = yield from self._operation("put", bucket, steps, size_bytes)
+        info: m.ObjectInfo = yield from self._run_operation("put", bucket, steps, size_bytes)
         return info
 
     def etag_after_put(self, content: Content) -> str:
@@ -223,7 +223,7 @@ class ObjectClient:
         ]
         try:
             with _PartMeter(self._sim, self.load, "put") as count:
-                parts = yield from self._in_parallel(messages, until_ns, lambda part: count(part.size_bytes))
+                parts = yield from self._send_in_parallel(messages, until_ns, lambda part: count(part.size_bytes))
                 return (yield from self._complete(bucket, key, upload, parts, conditions, until_ns))
         except OssError:
             # If this abort fails, the service eventually aborts the upload itself.
@@ -244,7 +244,7 @@ class ObjectClient:
         # The answer to a retry has no size if the object has been replaced meanwhile.
         return replace(info, size_bytes=info.size_bytes or sum([part.size_bytes for part in parts]))
 
-    def _in_parallel(
+    def _send_in_parallel(
         self, messages: Sequence[object], until_ns: int | None, on_answer: Callable[[Any], None]
     ) -> Generator[Any, Any, list[Any]]:
         """Send the requests with limited concurrency, and return their answers in order. Raises the first error."""
@@ -253,10 +253,10 @@ class ObjectClient:
 
         def send_next() -> None:
             for place, message in waiting:
-                self.request(message, partial(answered, place), until_ns)
+                self.request(message, partial(on_reply, place), until_ns)
                 return
 
-        def answered(place: int, answer: Any) -> None:
+        def on_reply(place: int, answer: Any) -> None:
             nonlocal left
             left -= 1
             answers[place] = answer
@@ -289,7 +289,7 @@ class ObjectClient:
         ``until_ns``: as in :meth:`put`.
         """
         requested = m.GetObject(bucket, key, start_bytes, end_bytes, version, conditions)
-        got: m.ObjectGot = yield from self._operation("get", bucket, self._get(requested, until_ns))
+        got: m.ObjectGot = yield from self._run_operation("get", bucket, self._get(requested, until_ns))
         return got
 
     def _get(self, requested: m.GetObject, until_ns: int | None) -> Generator[Any, Any, m.ObjectGot]:
@@ -313,20 +313,20 @@ class ObjectClient:
             try:
                 with _PartMeter(self._sim, self.load, "get") as count:
                     count(size_of(first.content))
-                    others = yield from self._in_parallel(parts, until_ns, lambda got: count(size_of(got.content)))
+                    others = yield from self._send_in_parallel(parts, until_ns, lambda got: count(size_of(got.content)))
             except OssError as error:
                 if error.code not in (PRECONDITION_FAILED, NO_SUCH_KEY):
                     raise
                 # The object was replaced while it was read.
                 continue
-            return m.ObjectGot(info, joined([first.content, *(got.content for got in others)]))
+            return m.ObjectGot(info, concatenate([first.content, *(got.content for got in others)]))
 
     def head(
         self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """The metadata of an object, without its content."""
         requested = m.HeadObject(bucket, key, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("head", bucket, self.query(requested))
+        info: m.ObjectInfo = yield from self._run_operation("head", bucket, self.query(requested))
         return info
 
     def copy(
@@ -337,17 +337,17 @@ class ObjectClient:
         The result has no entity tag and no size if an answer was lost, and both objects were gone before the retry.
         """
         requested = m.CopyObject(bucket, key, *source, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("copy", bucket, self.query(requested))
+        info: m.ObjectInfo = yield from self._run_operation("copy", bucket, self.query(requested))
         return info
 
     def delete(self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None) -> Steps:
         """Delete an object, or one of its versions. A missing object is not an error."""
-        yield from self._operation("delete", bucket, self.query(m.DeleteObject(bucket, key, version, conditions)))
+        yield from self._run_operation("delete", bucket, self.query(m.DeleteObject(bucket, key, version, conditions)))
 
     def delete_many(self, bucket: str, keys: Iterable[str]) -> Generator[Any, Any, tuple[str, ...]]:
         """Delete up to 1,000 objects; return an error code for each, which is empty on success."""
         requested = m.DeleteObjects(bucket, tuple(keys))
-        deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self.query(requested))
+        deleted: m.ObjectsDeleted = yield from self._run_operation("delete-many", bucket, self.query(requested))
         return deleted.errors
 
     def list(
@@ -359,7 +359,7 @@ class ObjectClient:
         previous page.
         """
         requested = m.ListObjects(bucket, prefix, delimiter, after, maximum)
-        listed: m.ObjectsListed = yield from self._operation("list", bucket, self.query(requested))
+        listed: m.ObjectsListed = yield from self._run_operation("list", bucket, self.query(requested))
         return listed
 
     def list_versions(
@@ -367,7 +367,7 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectsListed]:
         """As :meth:`list`, with all versions of each object, the newest first."""
         requested = m.ListVersions(bucket, prefix, after, maximum)
-        listed: m.ObjectsListed = yield from self._operation("list-versions", bucket, self.query(requested))
+        listed: m.ObjectsListed = yield from self._run_operation("list-versions", bucket, self.query(requested))
         return listed
 
     # Multipart uploads
@@ -375,7 +375,7 @@ class ObjectClient:
     def initiate_upload(self, bucket: str, key: str) -> Generator[Any, Any, str]:
         """Start a multipart upload; returns its id."""
         requested = m.InitiateUpload(bucket, key)
-        initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self.query(requested))
+        initiated: m.UploadInitiated = yield from self._run_operation("initiate-upload", bucket, self.query(requested))
         return initiated.upload
 
     def upload_part(
@@ -383,7 +383,7 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, replacing any existing part with the same number."""
         steps = self.query(m.UploadPart(bucket, key, upload, number, content))
-        part: m.PartInfo = yield from self._operation("upload-part", bucket, steps, size_of(content))
+        part: m.PartInfo = yield from self._run_operation("upload-part", bucket, steps, size_of(content))
         return part
 
     def complete_upload(
@@ -396,23 +396,23 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Complete a multipart upload by assembling the given parts into the object."""
         steps = self._complete(bucket, key, upload, tuple(parts), conditions)
-        info: m.ObjectInfo = yield from self._operation("complete-upload", bucket, steps)
+        info: m.ObjectInfo = yield from self._run_operation("complete-upload", bucket, steps)
         return info
 
     def abort_upload(self, bucket: str, key: str, upload: str) -> Steps:
         """Drop an upload and its parts."""
-        yield from self._operation("abort-upload", bucket, self.query(m.AbortUpload(bucket, key, upload)))
+        yield from self._run_operation("abort-upload", bucket, self.query(m.AbortUpload(bucket, key, upload)))
 
     def list_parts(self, bucket: str, key: str, upload: str) -> Generator[Any, Any, tuple[m.PartInfo, ...]]:
         """Return the parts of an upload, sorted by part number."""
-        listed: m.PartsListed = yield from self._operation(
+        listed: m.PartsListed = yield from self._run_operation(
             "list-parts", bucket, self.query(m.ListParts(bucket, key, upload))
         )
         return listed.parts
 
     def list_uploads(self, bucket: str, prefix: str = "") -> Generator[Any, Any, tuple[m.UploadInfo, ...]]:
         """The uploads in progress."""
-        listed: m.UploadsListed = yield from self._operation(
+        listed: m.UploadsListed = yield from self._run_operation(
             "list-uploads", bucket, self.query(m.ListUploads(bucket, prefix))
         )
         return listed.uploads

@@ -190,9 +190,9 @@ class Collector:
         """Copy a live object extent out of a file being compacted, and point the index to the new location."""
         written = yield from self._files.write(content, key)
 
-        def moved(found: ObjectRow) -> ObjectRow:
+        def move_piece(found: ObjectRow) -> ObjectRow:
             self._files.check_deadline(written)
             # The object may have been deleted meanwhile.
-            return found.moved(piece, written.pieces) if piece in found.pieces else found
+            return found.move_piece(piece, written.pieces) if piece in found.pieces else found
 
-        yield from self._files.name(written, lambda: self._space.change(key, moved))
+        yield from self._files.commit(written, lambda: self._space.change(key, move_piece))

@@ -40,7 +40,7 @@ def size_of(content: Content) -> int:
     return sum([run.size_bytes for run in content])
 
 
-def joined(contents: Iterable[Content]) -> Content:
+def concatenate(contents: Iterable[Content]) -> Content:
     """Concatenate object contents, merging neighbouring byte ranges that are contiguous in the same source."""
     runs: list[Run] = []
     for content in contents:

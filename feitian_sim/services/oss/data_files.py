@@ -19,7 +19,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import Content, Run, from_record, joined, part_of, size_of, to_records
+from feitian_sim.services.oss.content import Content, Run, concatenate, from_record, part_of, size_of, to_records
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.names import RowKey
@@ -111,10 +111,10 @@ class DataFiles:
         yield from self._intents.write(path, key, upload)
         block_bytes = self._config.block
         yield from self._pangu.write_records(path, to_records(content, block_bytes), until_ns=give_up_ns)
-        return self._written((Piece(path, 0, size_bytes, block_bytes, False),), until_ns)
+        return self._record_write((Piece(path, 0, size_bytes, block_bytes, False),), until_ns)
 
-    def _written(self, pieces: tuple[Piece, ...], until_ns: int, shared: SharedFile | None = None) -> Written:
-        self._space.use.written(pieces)
+    def _record_write(self, pieces: tuple[Piece, ...], until_ns: int, shared: SharedFile | None = None) -> Written:
+        self._space.use.on_written(pieces)
         return Written(pieces, until_ns, shared)
 
     def copy(self, pieces: Sequence[Piece], key: RowKey) -> Generator[Any, Any, Written]:
@@ -125,7 +125,7 @@ class DataFiles:
             yield from self._intents.write(path, key)
             yield from self._pangu.snapshot(piece.file, path)
             copied.append(replace(piece, file=path))
-        return self._written(tuple(copied), until_ns)
+        return self._record_write(tuple(copied), until_ns)
 
     def _append(self, content: Content, key: RowKey) -> Generator[Any, Any, Written]:
         shared = yield from self._open_shared()
@@ -138,13 +138,13 @@ class DataFiles:
             ((_, value),) = to_records(content, size_bytes, key)
             offset_bytes = yield from shared.writer.append(size_bytes, value)
         except PanguError:
-            self._settled(shared, size_bytes)
+            self._on_write_settled(shared, size_bytes)
             self._close(shared)
             raise
         piece = Piece(shared.path, offset_bytes, size_bytes, size_bytes, True)
-        return self._written((piece,), shared.started_ns + 2 * self._timeout_ns, shared)
+        return self._record_write((piece,), shared.started_ns + 2 * self._timeout_ns, shared)
 
-    def name(
+    def commit(
         self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]
     ) -> Generator[Any, Any, bool | None]:
         """Commit written data to the index by running ``naming()``, and release the data if it is not committed.
@@ -171,11 +171,11 @@ class DataFiles:
 
     def _settle(self, written: Written, *, is_named: bool | None) -> None:
         if written.shared is not None:
-            self._settled(written.shared, 0 if is_named else sum([piece.size_bytes for piece in written.pieces]))
+            self._on_write_settled(written.shared, 0 if is_named else sum([piece.size_bytes for piece in written.pieces]))
         elif is_named is False:
             self._space.release(written.pieces)
         elif is_named:
-            self._intents.finished([piece.file for piece in written.pieces])
+            self._intents.remove_in_background([piece.file for piece in written.pieces])
 
     # Shared files
 
@@ -191,20 +191,20 @@ class DataFiles:
                 writer = yield from self._pangu.create_log(path)
             except SimulatedError:
                 # No finally: the end of the run may cut it off, and then no process waits any more.
-                self._opened()
+                self._on_open_ended()
                 raise
             shared = self._shared = SharedFile(path, writer, started_ns)
-            self._intents.later(self._timeout_ns, self._close, shared)
-            self._opened()
+            self._intents.call_later(self._timeout_ns, self._close, shared)
+            self._on_open_ended()
         return self._shared
 
-    def _opened(self) -> None:
+    def _on_open_ended(self) -> None:
         """Wake the processes that wait for the next shared file, whose creation has succeeded or failed."""
         opening, self._opening = self._opening, None
         assert opening is not None, "one was being made"
         opening.arrived(None)
 
-    def _settled(self, shared: SharedFile, unused_bytes: int) -> None:
+    def _on_write_settled(self, shared: SharedFile, unused_bytes: int) -> None:
         shared.unsettled -= 1
         shared.unused_bytes += unused_bytes
         if not shared.unsettled and shared.waiting is not None:
@@ -245,7 +245,7 @@ class DataFiles:
             if size_of(content) != end - start:
                 raise OssError(INTERNAL_ERROR, f"{piece.file} is missing bytes of an object")
             found.append(content)
-        return joined(found)
+        return concatenate(found)
 
     def _read_blocks(
         self, piece: Piece, start_bytes: int, end_bytes: int, until_ns: int | None
@@ -257,7 +257,7 @@ class DataFiles:
             records = yield from self._pangu.read_records(
                 piece.file, offset_bytes, end_bytes - start_bytes, until_ns=until_ns, cached=True
             )
-            return joined([from_record(record.value)[0] for record in records])
+            return concatenate([from_record(record.value)[0] for record in records])
         length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - start_bytes
         read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes, until_ns=until_ns)
         return (Run(piece.source, offset_bytes, min(read_bytes, length_bytes)),)

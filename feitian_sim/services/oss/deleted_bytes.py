@@ -101,7 +101,7 @@ class DeletedBytes:
     def _wait(self) -> None:
         if not self._is_waiting:
             self._is_waiting = True
-            self._intents.later(self._every_ns, self._persist)
+            self._intents.call_later(self._every_ns, self._persist)
 
     def add(self, pieces: Iterable[Piece]) -> None:
         """Add the sizes of these deleted object extents to their shared files' counters."""

@@ -28,7 +28,7 @@ from feitian_sim.kernel import MINUTE, Owner, Simulation, Steps, record
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
-from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, check_object_name, path_of, row_key
+from feitian_sim.services.oss.names import RowKey, check_bucket_name, check_object_name, path_of, row_key, skip_prefix
 from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, row_of
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
@@ -203,7 +203,7 @@ class Index:
         """Whether a bucket has no objects, no versions of deleted ones, and no uploads."""
         path = path_of(bucket.id, "")
         for table in (OBJECTS, UPLOADS):
-            rows = yield from self.tables.scan(table, (path,), (behind(path),), limit=1, columns=(STAMP,))
+            rows = yield from self.tables.scan(table, (path,), (skip_prefix(path),), limit=1, columns=(STAMP,))
             if rows:
                 return False
         return True

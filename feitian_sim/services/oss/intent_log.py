@@ -66,7 +66,7 @@ class IntentLog:
         self._due_ns.pop(what, None)
         yield from self._tables.delete(UNFINISHED, (what,))
 
-    def finished(self, names: Iterable[str]) -> None:
+    def remove_in_background(self, names: Iterable[str]) -> None:
         """Remove intent entries in the background, except entries that another server has rewritten."""
         for what in names:
             due_ns = self._due_ns.pop(what, None)
@@ -77,9 +77,9 @@ class IntentLog:
 
     def run(self, steps: Steps) -> Any:
         """Run ``steps`` in the background and return the SimPy process. Failed work is left to the collector."""
-        return self._owner.process(_ignoring_errors(steps))
+        return self._owner.process(_ignore_errors(steps))
 
-    def later(self, delay_ns: int, what: Callable[..., object], *args: Any) -> None:
+    def call_later(self, delay_ns: int, what: Callable[..., object], *args: Any) -> None:
         """Call ``what(*args)`` after ``delay_ns``, unless the process has died by then."""
         self._owner.timer(delay_ns, what, *args)
 
@@ -89,7 +89,7 @@ def _row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
     return {"path": path, "rest": rest, "upload": upload, "due": due_ns}
 
 
-def _ignoring_errors(steps: Steps) -> Steps:
+def _ignore_errors(steps: Steps) -> Steps:
     """Run the steps and ignore a failure: the collector finishes the work."""
     with suppress(SimulatedError):
         yield from steps

@@ -34,7 +34,7 @@ class ObjectsKeepTheirFiles(Invariant):
     claim = "no file is deleted while the index names it as a part of an object"
 
     @on("oss.object_read")
-    def _read(self, now_ns: int, fact: facts.ObjectRead) -> None:
+    def _on_object_read(self, now_ns: int, fact: facts.ObjectRead) -> None:
         self.evaluated += 1
         if not fact.is_whole:
             self.violate(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
@@ -61,11 +61,11 @@ class DeletedSpaceComesBack(Invariant):
         self._files: dict[str, None] = {}
 
     @on("oss.bucket_preloaded")
-    def _preloaded(self, now_ns: int, fact: facts.BucketPreloaded) -> None:
+    def _on_bucket_preloaded(self, now_ns: int, fact: facts.BucketPreloaded) -> None:
         self._buckets[fact.bucket] = None
 
     @on("oss.operation")
-    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation_ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "create-bucket" and fact.error in ("", "BucketAlreadyExists"):
             self._buckets[fact.bucket] = None
         elif fact.op == "delete-bucket" and fact.error in ("", "NoSuchBucket", "OperationAborted"):
@@ -74,7 +74,7 @@ class DeletedSpaceComesBack(Invariant):
             self._since_ns = max(self._since_ns, now_ns)
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: pangu_trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: pangu_trace_facts.RecordChosen) -> None:
         if fact.index <= self._records:
             # Every master reports every record.
             return

@@ -68,17 +68,17 @@ def retries_are_deduplicated(scenario: LintContext) -> Iterator[Problem]:
         )
 
 
-def _size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
+def _check_size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
     oss = scenario.config(OssConfig)
     if oss is None or scenario.config(PanguConfig) is None or not has_size_limits(scenario, "oss"):
         return
     yield log_record_limit(scenario, ("oss", "small"), "a small object", oss.small)
     yield file_record_limit(scenario, ("oss", "block"), "a block", oss.block)
     for path, load in scenario.items("load"):
-        yield from _of_object_load(scenario, path, load)
+        yield from _check_object_load(scenario, path, load)
 
 
-def _of_object_load(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _check_object_load(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     if isinstance(load, ObjectsLoad | ObjectTraceLoad) and load.file is not None:
         yield from upload_limits(scenario, path, f"an object of {load.file}", None)
     elif isinstance(load, ObjectsLoad) and load.ratios.put:
@@ -106,9 +106,9 @@ def upload_limits(
 
 ERRORS: tuple[LintRule, ...] = (
     objects_are_possible,
-    lambda scenario: size_errors(scenario, _size_limits(scenario)),
+    lambda scenario: size_errors(scenario, _check_size_limits(scenario)),
 )
 WARNINGS: tuple[LintRule, ...] = (
     retries_are_deduplicated,
-    lambda scenario: size_warnings(scenario, _size_limits(scenario)),
+    lambda scenario: size_warnings(scenario, _check_size_limits(scenario)),
 )

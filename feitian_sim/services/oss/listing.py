@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from feitian_sim.services.oss.messages import ObjectInfo, ObjectsListed
-from feitian_sim.services.oss.names import RowKey, behind, name_in, row_key
+from feitian_sim.services.oss.names import RowKey, name_in, row_key, skip_prefix
 from feitian_sim.services.oss.object_rows import Version
 
 #: Rows that are read at first where there may be folders.
@@ -37,7 +37,7 @@ class Page:
         #: Where the scan continues.
         self.low: bytes = first
         #: Where it ends.
-        self.high: bytes = behind(first)
+        self.high: bytes = skip_prefix(first)
         if after:
             # The last entry of the page before may have been a folder.
             folder = self._folder_of(after)
@@ -89,9 +89,9 @@ class Page:
         return name[: place + len(self._delimiter)] if place >= 0 else ""
 
     def _advance(self, path: bytes, *, is_folder: bool) -> None:
-        self.low = max(self.low, behind(path) if is_folder else path + b"\0")
+        self.low = max(self.low, skip_prefix(path) if is_folder else path + b"\0")
 
-    def listed(self) -> ObjectsListed:
+    def build_reply(self) -> ObjectsListed:
         """Return the finished page as a reply message."""
         return ObjectsListed(tuple(self._objects), tuple(self._prefixes), self._last if self._is_cut else "")
 

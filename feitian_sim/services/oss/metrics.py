@@ -47,22 +47,22 @@ def load_requests(tables: Tables) -> LoadRequests | None:
 _measured = partial(measured, load_requests)
 
 
-def _regular(requests: LoadRequests) -> int:
+def _count_regular_answers(requests: LoadRequests) -> int:
     return int(np.sum(requests.where("error", lambda errors: among(errors, _ANSWERS))))
 
 
-def _moved_per_s(op: str, requests: LoadRequests) -> float:
+def _measure_bytes_per_s(op: str, requests: LoadRequests) -> float:
     moved = rows(requests.facts, op=op, error="").get("size_bytes", ())
     in_parts = requests.tables.settled("oss.progress", op=op).get("change_bytes", ())
     moved_bytes, tables = max(0.0, float(np.sum(moved) + np.sum(in_parts))), requests.tables
     return per_active_s(tables, _OPERATION, moved_bytes, load_requests, find_loads(tables, _OPERATION, (op,)))
 
 
-def _of_op(op: str, requests: LoadRequests) -> Durations | None:
+def _measure_latency(op: str, requests: LoadRequests) -> Durations | None:
     return requests.latency(requests.with_op(op) & (requests.succeeded() | ~requests.answered))
 
 
-def _of_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | None:
+def _measure_latency_by_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | None:
     of_op = requests.with_op(op)
     served = (
         of_op & requests.succeeded() & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
@@ -80,7 +80,7 @@ def _latency(op: str, what: str, *headline: str) -> Metric:
         f"oss.{op}_latency_s",
         "s",
         f"As oss.latency_s, of each {what} (oss.operation with op={op}), without answers such as NoSuchKey.",
-        _measured(partial(_of_op, op)),
+        _measured(partial(_measure_latency, op)),
         label=f"OSS {op.upper()} latency",
         category="duration",
         better="lower",
@@ -96,7 +96,7 @@ def _latency_by_size(op: str, size: str, sizes: str) -> Metric:
         "s",
         f"As oss.{op}_latency_s, of objects {sizes} 1 MiB. A failed or overdue request counts for each size of which its "
         "load has objects.",
-        _measured(partial(_of_size, op, size == "small")),
+        _measured(partial(_measure_latency_by_size, op, size == "small")),
         label=f"OSS {op.upper()} latency, {size} objects",
         category="duration",
         better="lower",
@@ -154,7 +154,9 @@ METRICS: tuple[Metric, ...] = (
         "1/s",
         "Successful requests of loads, over the loads' active time after the warm-up (oss.operation). NoSuchKey and "
         "NotModified are successful answers.",
-        _measured(lambda requests: per_active_s(requests.tables, _OPERATION, _regular(requests), load_requests)),
+        _measured(
+            lambda requests: per_active_s(requests.tables, _OPERATION, _count_regular_answers(requests), load_requests)
+        ),
         label="OSS request rate",
         category="rate",
         better="higher",
@@ -164,7 +166,7 @@ METRICS: tuple[Metric, ...] = (
         "B/s",
         "Bytes of the objects that loads wrote, over the loads' active time after the warm-up (oss.operation with "
         "op=put). A large object counts part by part (oss.progress).",
-        _measured(partial(_moved_per_s, "put")),
+        _measured(partial(_measure_bytes_per_s, "put")),
         label="OSS write throughput",
         category="rate",
         better="higher",
@@ -174,7 +176,7 @@ METRICS: tuple[Metric, ...] = (
         "B/s",
         "Bytes of the objects that loads read, over the loads' active time after the warm-up (oss.operation with "
         "op=get). A large object counts part by part (oss.progress).",
-        _measured(partial(_moved_per_s, "get")),
+        _measured(partial(_measure_bytes_per_s, "get")),
         label="OSS read throughput",
         category="rate",
         better="higher",
@@ -194,7 +196,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Requests of loads after the warm-up that were rejected as invalid or conflicting, for example with "
         "PreconditionFailed (oss.operation); without NoSuchKey and NotModified.",
-        _measured(lambda requests: float(np.sum(requests.answered)) - _regular(requests)),
+        _measured(lambda requests: float(np.sum(requests.answered)) - _count_regular_answers(requests)),
         label="OSS rejected requests",
         category="total",
     ),

@@ -54,7 +54,7 @@ def name_in(key: RowKey) -> str:
     return b"".join(key).partition(b"/")[2].decode()
 
 
-def behind(prefix: bytes) -> bytes:
+def skip_prefix(prefix: bytes) -> bytes:
     """The first path after all those that start with ``prefix``."""
     last = prefix.rstrip(b"\xff")
     return last[:-1] + bytes([last[-1] + 1])

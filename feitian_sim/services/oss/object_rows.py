@@ -82,7 +82,7 @@ class ObjectRow:
         """The version with this id."""
         return next((version for version in self.versions if version.id == version_id), None)
 
-    def made_by(self, origin: str) -> Version | None:
+    def find_by_origin(self, origin: str) -> Version | None:
         """Return the version created by the request or upload ``origin``, or None."""
         return next((version for version in self.versions if version.origin == origin), None)
 
@@ -91,7 +91,7 @@ class ObjectRow:
         """The storage locations of the data of all versions."""
         return tuple([piece for version in self.versions for piece in version.pieces])
 
-    def added(self, version: Version) -> ObjectRow:
+    def add_version(self, version: Version) -> ObjectRow:
         """Return a copy of the row with ``version`` as the newest, replacing any version with the same id."""
         sequence = self.versions[0].sequence + 1 if self.versions else 1
         others = tuple([other for other in self.versions if other.id != version.id])
@@ -102,7 +102,7 @@ class ObjectRow:
         left = tuple([version for version in self.versions if version.origin != origin])
         return self if len(left) == len(self.versions) else ObjectRow(left)
 
-    def moved(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
+    def move_piece(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
         """Return a copy of the row in which the byte range ``piece`` is replaced by the ranges ``to``."""
 
         def pieces(version: Version) -> tuple[Piece, ...]:
@@ -111,7 +111,7 @@ class ObjectRow:
         return ObjectRow(tuple([replace(old_version, pieces=pieces(old_version)) for old_version in self.versions]))
 
 
-def given_up(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
+def find_released_pieces(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
     """Return the file byte ranges that the row ``before`` references and ``after`` no longer does."""
     kept = dict.fromkeys(after.pieces)
     return tuple([piece for piece in before.pieces if piece not in kept])
@@ -122,7 +122,7 @@ def row_of(row: Row | None) -> ObjectRow:
     if row is None:
         return ObjectRow()
     older = sorted((name for name in row if name not in (CURRENT, STAMP)), reverse=True)
-    return ObjectRow(tuple([version_in(row[name]) for name in (CURRENT, *older)]), str(row[STAMP]))
+    return ObjectRow(tuple([decode_version(row[name]) for name in (CURRENT, *older)]), str(row[STAMP]))
 
 
 def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tuple[str, ...]]:
@@ -137,11 +137,11 @@ def _cells(state: ObjectRow) -> Mapping[str, Cell]:
     if not state.versions:
         return {}
     newest, *older = state.versions
-    cells: dict[str, Cell] = {STAMP: state.stamp, CURRENT: encoded(newest)}
-    return cells | {f"v{version.sequence:010}": encoded(version) for version in older}
+    cells: dict[str, Cell] = {STAMP: state.stamp, CURRENT: encode_version(newest)}
+    return cells | {f"v{version.sequence:010}": encode_version(version) for version in older}
 
 
-def encoded(version: Version) -> bytes:
+def encode_version(version: Version) -> bytes:
     """Serialize an object version for storage in an index column."""
     pieces = [_fields(piece) for piece in version.pieces]
     fields = (version.id, version.created_ns, version.etag, version.size_bytes, pieces)
@@ -154,7 +154,7 @@ def _fields(piece: Piece) -> tuple[object, ...]:
     return (*fields, piece.source) if piece.source else fields
 
 
-def version_in(cell: Any) -> Version:
+def decode_version(cell: Any) -> Version:
     """Deserialize an object version from the value of an index column."""
     version_id, created_ns, etag, size_bytes, pieces, is_marker, origin, sequence = msgpack.unpackb(cell)
     found = tuple([Piece(*piece) for piece in pieces])

@@ -37,7 +37,7 @@ from feitian_sim.services.oss.index import OBJECTS, Bucket, Index, key_in
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.listing import Page, info_of, scan_key
 from feitian_sim.services.oss.names import RowKey, check_object_name, path_of
-from feitian_sim.services.oss.object_rows import CURRENT, NULL, ObjectRow, Piece, Version, row_of, version_in
+from feitian_sim.services.oss.object_rows import CURRENT, NULL, ObjectRow, Piece, Version, decode_version, row_of
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.rows import Row
 
@@ -84,13 +84,13 @@ class Objects:
 
         def decide(found: ObjectRow) -> ObjectRow:
             nonlocal made
-            before = found.made_by(new.origin)
+            before = found.find_by_origin(new.origin)
             if before is not None:
                 made = before
                 return found
             check_to_write(conditions, found.current)
             self._files.check_deadline(written)
-            return found.added(new)
+            return found.add_version(new)
 
         def commit() -> Generator[Any, Any, bool | None]:
             # Until its rollback, a server with an expired copy of a deleted bucket would serve the object.
@@ -98,7 +98,7 @@ class Objects:
                 raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
             return (yield from self._space.change(key, decide, new.origin))
 
-        yield from self._files.name(written, commit)
+        yield from self._files.commit(written, commit)
         yield from self.confirm(bucket, key, new)
         return made
 
@@ -114,7 +114,7 @@ class Objects:
         bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key = key_in(bucket, requested.key)
 
-        def copied(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
+        def copy_data(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
             if any(piece.shared for piece in found.pieces):
                 content = yield from self._files.read(found.pieces, 0, found.size_bytes, until_ns)
                 return (yield from self._files.write(content, key)), found
@@ -127,12 +127,12 @@ class Objects:
             conditions=requested.conditions,
         )
         try:
-            written, found = yield from self._use_source(source, copied, until_ns)
+            written, found = yield from self._use_source(source, copy_data, until_ns)
         except OssError as error:
             # An earlier attempt may have made the copy, before the source changed.
             if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
                 raise
-            made = (yield from self._index.object(key)).made_by(requested.request)
+            made = (yield from self._index.object(key)).find_by_origin(requested.request)
             made = made or self.new_version(bucket, requested.request, "", 0, ())
             yield from self.confirm(bucket, key, made)
             return info_of(requested.key, made)
@@ -153,14 +153,14 @@ class Objects:
         marker = replace(self.new_version(bucket, requested.request, "", 0, ()), is_marker=True)
 
         def decide(found: ObjectRow) -> ObjectRow:
-            if found.made_by(marker.origin) is not None:
+            if found.find_by_origin(marker.origin) is not None:
                 return found
             check_to_write(requested.conditions, found.current)
             if requested.version:
                 version = found.version(requested.version)
                 return found if version is None else found.without(version.origin)
             if bucket.versioning:
-                return found.added(marker)
+                return found.add_version(marker)
             return ObjectRow() if found.versions else found
 
         yield from self._space.change(key, decide, marker.origin)
@@ -187,7 +187,7 @@ class Objects:
     def head(self, requested: m.HeadObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Read the metadata of an object."""
         _, found = yield from self._index.find_object(requested.bucket, requested.key, requested.version, until_ns)
-        return info_of(requested.key, _chosen(found, requested))
+        return info_of(requested.key, _select_version(found, requested))
 
     def get(self, requested: m.GetObject, until_ns: int) -> Generator[Any, Any, m.ObjectGot]:
         """Read an object, or a part of it."""
@@ -205,7 +205,7 @@ class Objects:
     ) -> Steps:
         """Run ``use`` on the requested version in the row ``found``; retry if its data was deleted or moved meanwhile."""
         while True:
-            version = _chosen(found, requested)
+            version = _select_version(found, requested)
             try:
                 used = yield from use(version)
             except PanguRejected as rejected:
@@ -224,18 +224,18 @@ class Objects:
     def list(self, requested: m.ListObjects, until_ns: int) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects."""
 
-        def shown(row: Row) -> Iterable[Version]:
-            version = version_in(row[CURRENT])
+        def list_current(row: Row) -> Iterable[Version]:
+            version = decode_version(row[CURRENT])
             return () if version.is_marker else (version,)
 
-        page = yield from self._page(requested, requested.delimiter, (CURRENT,), shown, until_ns)
+        page = yield from self._read_page(requested, requested.delimiter, (CURRENT,), list_current, until_ns)
         return page
 
     def list_versions(self, requested: m.ListVersions, until_ns: int) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects with all their versions."""
-        return (yield from self._page(requested, "", (), lambda row: row_of(row).versions, until_ns))
+        return (yield from self._read_page(requested, "", (), lambda row: row_of(row).versions, until_ns))
 
-    def _page(
+    def _read_page(
         self,
         requested: m.ListObjects | m.ListVersions,
         delimiter: str,
@@ -252,7 +252,7 @@ class Objects:
                 OBJECTS, scan_key(page.low), scan_key(page.high), limit=wanted, columns=columns
             )
             page.add(((key, shown(row)) for key, row in rows), is_last=len(rows) < wanted)
-        return page.listed()
+        return page.build_reply()
 
 
 def check_page_size(maximum: int) -> None:
@@ -261,7 +261,7 @@ def check_page_size(maximum: int) -> None:
         raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MAX_LISTED} entries, not {maximum}")
 
 
-def _chosen(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
+def _select_version(found: ObjectRow, requested: m.GetObject | m.HeadObject) -> Version:
     """Return the requested version. Raises :class:`OssError` if it is missing or a precondition fails."""
     if requested.version:
         version = found.version(requested.version)

@@ -14,44 +14,44 @@ from feitian_sim.services.oss import messages as m
 CELL = "oss://cell/"
 
 
-def _bucket(message: Any) -> str:
+def _name_bucket(message: Any) -> str:
     return f"{CELL}{message.bucket}/"
 
 
-def _all_objects(message: Any) -> str:
+def _name_all_objects(message: Any) -> str:
     # A single-name wildcard never matches an empty name, so only a pattern for the whole bucket covers this.
     return f"{CELL}{message.bucket}//"
 
 
-def _object(message: Any) -> str:
+def _name_object(message: Any) -> str:
     return f"{CELL}{message.bucket}/{message.key}"
 
 
-def _listed(message: Any) -> str:
+def _name_prefix(message: Any) -> str:
     return f"{CELL}{message.bucket}/{message.prefix}"
 
 
-def _source(message: Any) -> str:
+def _name_source(message: Any) -> str:
     return f"{CELL}{message.source_bucket}/{message.source_key}"
 
 
 NEEDS: dict[type, Need] = {
-    m.CreateBucket: Need("create", _bucket),
-    m.DeleteBucket: Need("delete", _bucket),
-    m.SetVersioning: Need("write", _bucket),
+    m.CreateBucket: Need("create", _name_bucket),
+    m.DeleteBucket: Need("delete", _name_bucket),
+    m.SetVersioning: Need("write", _name_bucket),
     m.ListBuckets: Need("list", CELL),
-    m.PutObject: Need("write", _object),
-    m.GetObject: Need("read", _object),
-    m.HeadObject: Need("read", _object),
-    m.DeleteObject: Need("delete", _object),
-    m.DeleteObjects: Need("delete", _all_objects),
-    m.CopyObject: Need("write", _object, also=Need("read", _source)),
-    m.ListObjects: Need("list", _listed),
-    m.ListVersions: Need("list", _listed),
-    m.InitiateUpload: Need("write", _object),
-    m.UploadPart: Need("write", _object),
-    m.CompleteUpload: Need("write", _object),
-    m.AbortUpload: Need("write", _object),
-    m.ListParts: Need("read", _object),
-    m.ListUploads: Need("list", _listed),
+    m.PutObject: Need("write", _name_object),
+    m.GetObject: Need("read", _name_object),
+    m.HeadObject: Need("read", _name_object),
+    m.DeleteObject: Need("delete", _name_object),
+    m.DeleteObjects: Need("delete", _name_all_objects),
+    m.CopyObject: Need("write", _name_object, also=Need("read", _name_source)),
+    m.ListObjects: Need("list", _name_prefix),
+    m.ListVersions: Need("list", _name_prefix),
+    m.InitiateUpload: Need("write", _name_object),
+    m.UploadPart: Need("write", _name_object),
+    m.CompleteUpload: Need("write", _name_object),
+    m.AbortUpload: Need("write", _name_object),
+    m.ListParts: Need("read", _name_object),
+    m.ListUploads: Need("list", _name_prefix),
 }

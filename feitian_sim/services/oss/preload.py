@@ -18,10 +18,10 @@ import numpy.typing as npt
 
 from feitian_sim.pangu.content.extents import DATASET, Extent
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import Content, Run, etag_of, etag_of_parts, joined, to_records
+from feitian_sim.services.oss.content import Content, Run, concatenate, etag_of, etag_of_parts, to_records
 from feitian_sim.services.oss.index import BUCKETS, FILES, OBJECTS
 from feitian_sim.services.oss.names import RowKey, path_of, row_key
-from feitian_sim.services.oss.object_rows import CURRENT, NULL, STAMP, Piece, Version, encoded
+from feitian_sim.services.oss.object_rows import CURRENT, NULL, STAMP, Piece, Version, encode_version
 from feitian_sim.services.ots.keys import Key
 from feitian_sim.services.ots.partition.initial_rows import ComputedTable
 from feitian_sim.services.ots.rows import Row
@@ -102,7 +102,7 @@ class PreloadedObjects:
         for first, candidate in zip(self._first_objects, self.buckets, strict=False):
             if candidate.name == bucket:
                 number = _position(key, len(candidate.sizes_bytes), candidate.key)
-                return None if number is None else joined(map(_content, self._pieces(first + number)))
+                return None if number is None else concatenate(map(_content, self._pieces(first + number)))
         return None
 
     def index_key(self, bucket: str, key: str) -> RowKey:
@@ -144,7 +144,7 @@ class PreloadedObjects:
         etags = [etag_of(_content(piece)) for piece in pieces] or [etag_of(())]
         etag = etags[0] if len(etags) == 1 else etag_of_parts(etags)
         version = Version(NULL, 0, etag, int(self._sizes[number]), pieces, origin=_ORIGIN, sequence=1)
-        return {STAMP: _ORIGIN, CURRENT: encoded(version)}
+        return {STAMP: _ORIGIN, CURRENT: encode_version(version)}
 
     def _file_row(self, number: int) -> Row:
         return {"size": int(self.file_sizes_bytes[number]), "deleted": 0}

@@ -20,7 +20,7 @@ from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.index import FILES, Index
 from feitian_sim.services.oss.intent_log import NO_OBJECT, IntentLog
 from feitian_sim.services.oss.names import RowKey
-from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, given_up
+from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, find_released_pieces
 from feitian_sim.services.oss.space_use import SpaceUse
 
 
@@ -71,7 +71,7 @@ class Space:
             for version in before.versions:
                 if version.origin not in kept and version.is_of_parts:
                     yield from self.end_upload(key, version)
-            pieces = given_up(before, after)
+            pieces = find_released_pieces(before, after)
             yield from self.expect(key, pieces)
             counts.extend((yield from self._deleted.expect(pieces)))
 
@@ -87,8 +87,8 @@ class Space:
         if not changed.is_own:
             # The collector finds any orphaned data by the notes.
             return None
-        self.use.changed(changed.before, changed.after)
-        pieces = given_up(changed.before, changed.after)
+        self.use.on_row_changed(changed.before, changed.after)
+        pieces = find_released_pieces(changed.before, changed.after)
         self._deleted.add(pieces)
         self.release(pieces)
         return True
@@ -110,7 +110,7 @@ class Space:
         except PanguRejected as rejected:
             if rejected.code != "no-node":
                 raise
-        self.use.deleted(path)
+        self.use.on_file_deleted(path)
         yield from self._intents.remove(path)
 
     # Shared files
@@ -142,7 +142,7 @@ class Space:
             if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.rewrite_threshold:
                 yield from self.rewrite(path)
         except SimulatedError:
-            self._intents.later(self._config.collect_every, self._intents.run, self.check_one(path))
+            self._intents.call_later(self._config.collect_every, self._intents.run, self.check_one(path))
 
     def forget_shared(self, path: str) -> Steps:
         """Delete a multi-object file that has no live data left, along with its table row."""

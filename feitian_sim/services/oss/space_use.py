@@ -24,13 +24,13 @@ class SpaceUse:
         self._stored_bytes = self._live_bytes = int(preloaded.file_sizes_bytes.sum())
         sim.probes.append(self.sample)
 
-    def written(self, pieces: Iterable[Piece]) -> None:
+    def on_written(self, pieces: Iterable[Piece]) -> None:
         """Add newly written byte ranges to the total of stored bytes."""
         for piece in pieces:
             self._files[piece.file] = self._files.get(piece.file, 0) + piece.size_bytes
             self._stored_bytes += piece.size_bytes
 
-    def deleted(self, file: str) -> None:
+    def on_file_deleted(self, file: str) -> None:
         """Subtract a deleted file from the stored bytes."""
         if preloaded_bytes := self.preloaded.file_size_bytes(file):
             # The entry stays, since two servers may both delete the file.
@@ -39,7 +39,7 @@ class SpaceUse:
         else:
             self._stored_bytes -= self._files.pop(file, 0)
 
-    def changed(self, before: ObjectRow, after: ObjectRow) -> None:
+    def on_row_changed(self, before: ObjectRow, after: ObjectRow) -> None:
         """Update the count of live bytes after an object's row has changed."""
         for state, sign in ((before, -1), (after, 1)):
             self._live_bytes += sign * sum([version.size_bytes for version in state.versions])

@@ -34,8 +34,8 @@ from feitian_sim.services.oss.errors import (
 from feitian_sim.services.oss.index import UPLOADS, Bucket, Index, key_in
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.listing import info_of, scan_key
-from feitian_sim.services.oss.names import RowKey, behind, check_object_name, name_in, path_of
-from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, encoded, version_in
+from feitian_sim.services.oss.names import RowKey, check_object_name, name_in, path_of, skip_prefix
+from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, decode_version, encode_version
 from feitian_sim.services.oss.objects import Objects, check_page_size
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.errors import OtsError
@@ -123,7 +123,7 @@ class Uploads:
         written = yield from self._files.write(requested.content, key, upload=requested.upload, give_up_ns=until_ns)
         etag, size_bytes = etag_of(requested.content), size_of(requested.content)
         part = Version("", self._sim.now, etag, size_bytes, written.pieces)
-        yield from self._files.name(written, lambda: self._add(key, requested, part))
+        yield from self._files.commit(written, lambda: self._add(key, requested, part))
         return m.PartInfo(requested.number, etag, size_bytes)
 
     def _add(self, key: RowKey, requested: m.UploadPart, part: Version) -> Generator[Any, Any, bool | None]:
@@ -138,8 +138,8 @@ class Uploads:
             old = found.parts.get(number)
             replaced = old.pieces if old is not None else ()
             yield from self._space.expect(key, replaced)
-            as_read = Condition(equals=((_STATE, ""), (_column(number), None if old is None else encoded(old))))
-            cells: Row = {_column(number): encoded(part), _CHANGED: self._index.new_stamp()}
+            as_read = Condition(equals=((_STATE, ""), (_column(number), None if old is None else encode_version(old))))
+            cells: Row = {_column(number): encode_version(part), _CHANGED: self._index.new_stamp()}
             write = RowWrite("update", (*key, upload), cells, condition=as_read)
             try:
                 is_own = yield from self._index.tables.write_once(UPLOADS, write, requested.request)
@@ -178,19 +178,19 @@ class Uploads:
             upload = yield from self._find(key, requested.upload)
             if upload is None:
                 # It may have been completed by a request whose answer was lost.
-                return (yield from self._completed(key, requested))
+                return (yield from self._reply_if_completed(key, requested))
             if upload.state == _ABORTING:
                 raise _no_upload(requested.upload)
-            new = self._made_of(self._chosen(upload, requested), bucket, requested.upload)
+            new = self._assemble_version(self._select_parts(upload, requested), bucket, requested.upload)
             state = "\n".join([_COMPLETING + stamp, *dict.fromkeys([*upload.completions, request])])
             if (yield from self._write(upload, {_STATE: state, _SINCE: self._sim.now}, _as_read(upload))):
                 break
 
         def decide(found: ObjectRow) -> ObjectRow:
-            if found.made_by(requested.upload) is not None:
+            if found.find_by_origin(requested.upload) is not None:
                 return found
             check_to_write(requested.conditions, found.current)
-            return found.added(new)
+            return found.add_version(new)
 
         def check() -> Steps:
             # An object that was completed and replaced meanwhile has ended the upload, and its parts are gone.
@@ -202,27 +202,27 @@ class Uploads:
         except OssError as error:
             if error.code == OPERATION_ABORTED and (yield from self._find(key, requested.upload)) is None:
                 # It was fenced by an abort, or by another completion.
-                return (yield from self._completed(key, requested))
+                return (yield from self._reply_if_completed(key, requested))
             if not upload.state:
                 # Nothing was done. Unless another request completes the upload, its parts can change again.
                 yield from self._write(upload, {_STATE: ""}, Condition(equals=((_STATE, state),)))
             raise
         if not is_new:
-            return (yield from self._completed(key, requested))
+            return (yield from self._reply_if_completed(key, requested))
         self._intents.run(self.end(key, new))
         yield from self._objects.confirm(bucket, key, new)
         return info_of(requested.key, new)
 
-    def _completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
+    def _reply_if_completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         """Build the reply to a completion request when another request completed the upload with the same parts."""
         found = yield from self._index.object(key)
-        version = found.made_by(requested.upload)
+        version = found.find_by_origin(requested.upload)
         if version is None or version.etag != etag_of_parts([etag for _, etag in requested.parts]):
             raise _no_upload(requested.upload)
         self._intents.run(self.end(key, version))
         return info_of(requested.key, version)
 
-    def _chosen(self, upload: Upload, requested: m.CompleteUpload) -> list[Version]:
+    def _select_parts(self, upload: Upload, requested: m.CompleteUpload) -> list[Version]:
         """Validate the parts named in a completion request, and return them."""
         chosen = []
         for number, etag in requested.parts:
@@ -235,7 +235,7 @@ class Uploads:
             raise OssError(ENTITY_TOO_SMALL, f"every part but the last has {smallest_bytes} bytes at least")
         return chosen
 
-    def _made_of(self, parts: Sequence[Version], bucket: Bucket, upload: str) -> Version:
+    def _assemble_version(self, parts: Sequence[Version], bucket: Bucket, upload: str) -> Version:
         pieces = tuple([piece for part in parts for piece in part.pieces])
         size_bytes = sum([part.size_bytes for part in parts])
         return self._objects.new_version(bucket, upload, etag_of_parts([part.etag for part in parts]), size_bytes, pieces)
@@ -258,7 +258,7 @@ class Uploads:
     def _end_if_completed(self, upload: Upload) -> Generator[Any, Any, bool]:
         """Stop the completions of an upload. If one has written the object, end the upload and return True."""
         yield from self._fence(upload)
-        version = (yield from self._index.object(upload.key)).made_by(upload.id)
+        version = (yield from self._index.object(upload.key)).find_by_origin(upload.id)
         if version is not None:
             yield from self.end(upload.key, version)
         return version is not None
@@ -315,7 +315,7 @@ class Uploads:
         bucket = yield from self._index.bucket(requested.bucket)
         path = path_of(bucket.id, requested.prefix)
         rows: Any = yield from self._index.tables.scan(
-            UPLOADS, scan_key(path), scan_key(behind(path)), limit=requested.maximum, columns=(_INITIATED,)
+            UPLOADS, scan_key(path), scan_key(skip_prefix(path)), limit=requested.maximum, columns=(_INITIATED,)
         )
         uploads = [m.UploadInfo(name_in((path, rest)), upload, row[_INITIATED]) for (path, rest, upload), row in rows]
         return m.UploadsListed(tuple(uploads))
@@ -331,7 +331,7 @@ class Uploads:
         row: Any = yield from self._index.tables.get(UPLOADS, (*key, upload_id))
         if row is None:
             return None
-        parts = {int(name[len(_PART) :]): version_in(cell) for name, cell in row.items() if name.startswith(_PART)}
+        parts = {int(name[len(_PART) :]): decode_version(cell) for name, cell in row.items() if name.startswith(_PART)}
         return Upload(key, upload_id, row[_STATE], row.get(_SINCE, 0), row.get(_CHANGED), parts)
 
     def _open(self, key: RowKey, upload_id: str) -> Generator[Any, Any, Upload]:

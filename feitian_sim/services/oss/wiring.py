@@ -50,7 +50,7 @@ class OssCell:
         for bucket in self.preloaded.buckets:
             sim.emit(BucketPreloaded(bucket.name, len(bucket.sizes_bytes), int(bucket.sizes_bytes.sum())))
         self.use = SpaceUse(sim, self.preloaded)
-        self.servers = context.servers(ROLE, self._server)
+        self.servers = context.servers(ROLE, self._build_server)
         self._clients = 0
         self._errors: Counter[tuple[str, str]] = Counter()
         sim.facts.subscribe(Operation, self._count_error)
@@ -60,7 +60,7 @@ class OssCell:
         self.when_ready = self._ready.when_open
         self._ots.when_ready(lambda: sim.process(self._create_tables()))
 
-    def _server(self, machine: Machine, number: int) -> OssServer:
+    def _build_server(self, machine: Machine, number: int) -> OssServer:
         server = OssServer(
             sim=self._sim,
             kuafu=self._kuafu,

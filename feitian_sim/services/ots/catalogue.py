@@ -50,14 +50,14 @@ def next_number(entry: Row | None) -> int:
     return 0 if entry is None else _number(entry) + 1
 
 
-def unchanged(entry: Row | None) -> Condition:
+def require_unchanged(entry: Row | None) -> Condition:
     """Return the write condition that the catalogue row still equals ``entry``, or is still absent."""
     if entry is None:
         return Condition(exists=False)
     return Condition(equals=tuple((column, entry.get(column)) for column in (_NUMBER, _KEY, _IS_DELETED)))
 
 
-def gone(schema: TableSchema) -> Row:
+def build_tombstone(schema: TableSchema) -> Row:
     """Return the catalogue row left after a table is deleted, which holds only its generation number."""
     return {_NUMBER: schema.number}
 

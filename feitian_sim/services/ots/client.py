@@ -23,12 +23,12 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.ots.catalogue import (
     CATALOGUE,
     DELETED,
+    build_tombstone,
     entry_of,
-    gone,
     names_in,
     next_number,
+    require_unchanged,
     schema_in,
-    unchanged,
 )
 from feitian_sim.services.ots.config import OtsClientConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, NOT_EXIST, QUOTA_EXHAUSTED, TABLE_NOT_READY, OtsError
@@ -136,27 +136,29 @@ class TableClient:
         try:
             wanted = TableSchema(name, key)
         except OtsError as error:
-            raise self._failed("create", name, error.code, error.text) from None
-        entries = yield from self._entries()
+            raise self._record_error("create", name, error.code, error.text) from None
+        entries = yield from self._read_catalogue()
         entry = entries.get(name)
         if schema_in(name, entry) is not None:
-            raise self._failed("create", name, ALREADY_EXIST, f"table {name} exists already")
+            raise self._record_error("create", name, ALREADY_EXIST, f"table {name} exists already")
         if schema_in(name, entry, deleted=True) is not None:
-            raise self._failed("create", name, TABLE_NOT_READY, f"the old table {name} is still being deleted")
+            raise self._record_error("create", name, TABLE_NOT_READY, f"the old table {name} is still being deleted")
         if len(names_in(entries.items())) >= MAX_TABLES:
-            raise self._failed("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MAX_TABLES} tables")
+            raise self._record_error("create", name, QUOTA_EXHAUSTED, f"an instance has at most {MAX_TABLES} tables")
         # A cached schema is that of an earlier table.
         self.rows.forget(name)
         schema = TableSchema(name, wanted.key, next_number(entry))
-        code = yield from self._write(CATALOGUE, RowWrite("put", (name,), entry_of(schema), condition=unchanged(entry)))
+        code = yield from self._write(
+            CATALOGUE, RowWrite("put", (name,), entry_of(schema), condition=require_unchanged(entry))
+        )
         if code == CONDITION_FAILED:
-            raise self._failed("create", name, ALREADY_EXIST, f"another client has created table {name}")
+            raise self._record_error("create", name, ALREADY_EXIST, f"another client has created table {name}")
         self._raise(code, name)
         self._sim.emit(TableCreated(self.instance, name, schema.number, ", ".join(key)))
 
     def list_tables(self) -> Generator[Any, Any, list[str]]:
         """Return the names of all tables, sorted."""
-        return names_in((yield from self._entries()).items())
+        return names_in((yield from self._read_catalogue()).items())
 
     def describe_table(self, name: str) -> Generator[Any, Any, dict[str, KeyType]]:
         """Return a table's key columns in key order, as a mapping from column name to type."""
@@ -175,21 +177,21 @@ class TableClient:
             # Perhaps it is being deleted by a client that has failed.
             schema = schema_in(name, entry, deleted=True)
         if schema is None:
-            raise self._failed("delete", name, NOT_EXIST, f"there is no table {name} in {self.instance}")
-        mark = RowWrite("update", (name,), DELETED, condition=unchanged(entry))
+            raise self._record_error("delete", name, NOT_EXIST, f"there is no table {name} in {self.instance}")
+        mark = RowWrite("update", (name,), DELETED, condition=require_unchanged(entry))
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
         # Wait until the cached schemas have expired, the reads of the schema have ended, and then the last requests.
         yield self._sim.timeout(max(self.config.catalogue, self.config.deadline) + self.config.deadline)
         count = yield from self._delete_rows(schema)
-        still = unchanged({**entry_of(schema), **DELETED})
-        code = yield from self._write(CATALOGUE, RowWrite("put", (name,), gone(schema), condition=still))
+        still = require_unchanged({**entry_of(schema), **DELETED})
+        code = yield from self._write(CATALOGUE, RowWrite("put", (name,), build_tombstone(schema), condition=still))
         if code != CONDITION_FAILED:
             # Otherwise another client has deleted it at the same time.
             self._raise(code, name)
             self._sim.emit(TableDeleted(self.instance, name, schema.number, count))
 
-    def _entries(self) -> Generator[Any, Any, dict[str, Row]]:
+    def _read_catalogue(self) -> Generator[Any, Any, dict[str, Row]]:
         """Return all catalogue rows, keyed by table name."""
         rows = yield from self._wait(self.rows.scan, CATALOGUE, (), ())
         return {name: row for (name,), row in rows}
@@ -229,6 +231,6 @@ class TableClient:
         if code:
             raise OtsError(code, f"a write to table {table}")
 
-    def _failed(self, op: str, table: str, code: str, text: str) -> OtsError:
+    def _record_error(self, op: str, table: str, code: str, text: str) -> OtsError:
         self.rows.count_error(op, table, code)
         return OtsError(code, text)

@@ -39,7 +39,7 @@ def table_of(key: bytes) -> str:
     return key[: key.index(0)].decode()
 
 
-def encoded_key(prefix: bytes, values: Sequence[KeyValue]) -> bytes:
+def encode_key(prefix: bytes, values: Sequence[KeyValue]) -> bytes:
     """Encode the key of a row in the table with this prefix.
 
     If there are fewer values than key columns, the result is the common prefix of all keys that start with these values.
@@ -55,7 +55,7 @@ def encoded_key(prefix: bytes, values: Sequence[KeyValue]) -> bytes:
     return key
 
 
-def decoded_key(key: bytes) -> Key:
+def decode_key(key: bytes) -> Key:
     """The values of the key columns of a row."""
     values: list[KeyValue] = []
     at = key.index(0) + 1 + _NUMBER_BYTES

@@ -97,13 +97,13 @@ def loads_fit_tables(scenario: LintContext) -> Iterator[Problem]:
                 yield scenario.problem((*path, key), message)
 
 
-def _size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
+def _check_size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
     if scenario.config(PanguConfig) is not None and has_size_limits(scenario, "ots"):
         for path, load in scenario.items("load"):
-            yield from _of_table_load(scenario, path, load)
+            yield from _check_table_load(scenario, path, load)
 
 
-def _of_table_load(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+def _check_table_load(scenario: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
     ots = scenario.config(OtsConfig)
     if isinstance(load, YcsbLoad) and load.file is None and ots is not None:
         if any(table.name == load.table and table.records for table in ots.tables):
@@ -137,6 +137,6 @@ ERRORS: tuple[LintRule, ...] = (
     records_have_files,
     loads_fit_tables,
     workers_have_room,
-    lambda scenario: size_errors(scenario, _size_limits(scenario)),
+    lambda scenario: size_errors(scenario, _check_size_limits(scenario)),
 )
 WARNINGS: tuple[LintRule, ...] = (lambda scenario: ineffective_keys(scenario, OPTION_RULES, scenario),)

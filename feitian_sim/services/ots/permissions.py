@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-from feitian_sim.services.ots.keys import decoded_key, table_of, table_prefix
+from feitian_sim.services.ots.keys import decode_key, table_of, table_prefix
 
 CELL = "ots://cell"
 _CATALOGUE = table_prefix("")
@@ -21,7 +21,7 @@ def table_resource(instance: str, keys: Sequence[bytes]) -> str:
     first = keys[0]
     if first.startswith(_CATALOGUE):
         if len(keys) == 1 and len(first) > len(_CATALOGUE):
-            return f"{CELL}/{instance}/{decoded_key(first)[0]!s}"
+            return f"{CELL}/{instance}/{decode_key(first)[0]!s}"
     else:
         prefix = first[: first.index(0) + 1]
         if len(keys) == 1 or all(key.startswith(prefix) for key in keys):

@@ -16,7 +16,7 @@ from functools import lru_cache
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.services.ots.keys import encoded_key
+from feitian_sim.services.ots.keys import encode_key
 from feitian_sim.services.ots.rows import Blob, Row, row_bytes
 
 _OFFSET, _PRIME = 0xCBF29CE484222325, 1099511628211
@@ -63,7 +63,7 @@ def first_row(name: str, fields: int, field_bytes: int) -> Row:
 def record_bytes(prefix: bytes, fields: int, field_bytes: int) -> int:
     """Return the size in bytes of a record's row, assuming the longest possible key."""
     name = "user" + "9" * _DIGITS
-    return row_bytes(encoded_key(prefix, (name,)), first_row(name, fields, field_bytes))
+    return row_bytes(encode_key(prefix, (name,)), first_row(name, fields, field_bytes))
 
 
 class Records:
@@ -72,10 +72,10 @@ class Records:
     def __init__(self, prefix: bytes, count: int, fields: int, field_bytes: int) -> None:
         self.count = count
         # All keys differ in the digits of the hash alone.
-        self._start, self._end = encoded_key(prefix, ("user|",)).split(b"|")
+        self._start, self._end = encode_key(prefix, ("user|",)).split(b"|")
         self._fields = fields
         self._field_bytes = field_bytes
-        self._hashes = _in_order(count).data
+        self._hashes = _list_hashes_by_key(count).data
         #: The size of each row.
         self.row_bytes = record_bytes(prefix, fields, field_bytes)
 
@@ -88,7 +88,7 @@ class Records:
         digits = key[len(self._start) : -len(self._end)]
         if not digits.isdigit() or len(digits) > _DIGITS or key != self._start + digits + self._end:
             return bisect_left(range(self.count), key, key=self.key)
-        place = bisect_left(_padded_in_order(self.count), int(digits.ljust(_DIGITS, b"0")))
+        place = bisect_left(_list_padded_hashes(self.count), int(digits.ljust(_DIGITS, b"0")))
         while place < self.count and self.key(place) < key:
             # The key searched for has more trailing zeros.
             place += 1
@@ -119,18 +119,18 @@ class RecordNames:
 
     def at(self, place: int) -> str:
         """Return the key at zero-based position ``place`` when the initial records are sorted by key."""
-        return f"user{_in_order(len(self._hashes))[place]}" if len(self._hashes) else self[place]
+        return f"user{_list_hashes_by_key(len(self._hashes))[place]}" if len(self._hashes) else self[place]
 
 
 @lru_cache(4)
-def _in_order(count: int) -> npt.NDArray[np.uint64]:
+def _list_hashes_by_key(count: int) -> npt.NDArray[np.uint64]:
     """The hashes of the first ``count`` records in the order of their keys."""
-    return _sorted_as_text(_hashes(count))
+    return _sort_as_text(_hashes(count))
 
 
 @lru_cache(4)
-def _padded_in_order(count: int) -> memoryview:
-    return _padded(_in_order(count)).data
+def _list_padded_hashes(count: int) -> memoryview:
+    return _pad_with_zeros(_list_hashes_by_key(count)).data
 
 
 def _hashes(count: int) -> npt.NDArray[np.uint64]:
@@ -142,14 +142,14 @@ def _hashes(count: int) -> npt.NDArray[np.uint64]:
     return np.where(values < np.uint64(1 << 63), values, np.uint64(0) - values)
 
 
-def _sorted_as_text(hashes: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
+def _sort_as_text(hashes: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
     """Numbers sorted lexicographically by their digits."""
     numbers = np.sort(hashes)
     # Of two numbers that are equal after padding, the stable sort keeps the shorter one first.
-    return numbers[np.argsort(_padded(numbers), kind="stable")]
+    return numbers[np.argsort(_pad_with_zeros(numbers), kind="stable")]
 
 
-def _padded(numbers: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
+def _pad_with_zeros(numbers: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
     """Pad each number with trailing decimal zeros to the maximum length of a hash."""
     padded = numbers.copy()
     for digits in (16, 8, 4, 2, 1):

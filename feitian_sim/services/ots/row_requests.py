@@ -29,7 +29,7 @@ from feitian_sim.services.ots.errors import (
     OtsError,
 )
 from feitian_sim.services.ots.facts import RequestFailed
-from feitian_sim.services.ots.keys import Key, decoded_key, encoded_key, first_column
+from feitian_sim.services.ots.keys import Key, decode_key, encode_key, first_column
 from feitian_sim.services.ots.messages import (
     CONDITION_FAILED,
     ELSEWHERE,
@@ -51,8 +51,8 @@ from feitian_sim.services.ots.schema import (
     MAX_ROWS_SCANNED,
     MAX_ROWS_WRITTEN,
     TableSchema,
+    check_and_measure_row,
     check_count,
-    checked_bytes,
 )
 
 #: Gets the result of an operation, or an :class:`OtsError`.
@@ -222,8 +222,8 @@ class RowRequests:
         """
 
         def start(schema: TableSchema, until_ns: int) -> None:
-            first = schema.encoded_key(low, is_whole=False)
-            end = schema.encoded_key(high, is_whole=False) if high else schema.end
+            first = schema.encode_key(low, is_whole=False)
+            end = schema.encode_key(high, is_whole=False) if high else schema.end
             if first > end:
                 raise OtsError(
                     PARAMETER_INVALID, f"a scan of {schema.name} starts at {low!r} and ends before, at {high!r}"
@@ -278,7 +278,7 @@ class RowRequests:
             self._continue(operation, self._schemas[table][0])
             return
         left_ns = max(0, operation.until_ns - self._sim.now)
-        timer = self.service.owner.timer(left_ns, self._waited_too_long, table, operation)
+        timer = self.service.owner.timer(left_ns, self._on_schema_timeout, table, operation)
         if read is None:
             self._read_schema(table, _SchemaRead(self._sim.now, {operation: timer}))
         else:
@@ -295,7 +295,7 @@ class RowRequests:
         self._with_schema("read", CATALOGUE, _Lookup(self, [(table,)], (), ended).start, ended, None)
 
     def _name_lookup(self, table: str) -> str:
-        return self.service.name_attempt(encoded_key(CATALOGUE.prefix, (table,)))
+        return self.service.name_attempt(encode_key(CATALOGUE.prefix, (table,)))
 
     def _continue(self, operation: _WaitingOperation, schema: TableSchema) -> None:
         self._with_schema(operation.op, schema, operation.start, operation.done, operation.until_ns)
@@ -308,7 +308,7 @@ class RowRequests:
             for operation in read.release():
                 self._continue(operation, schema)
 
-    def _waited_too_long(self, table: str, operation: _WaitingOperation) -> None:
+    def _on_schema_timeout(self, table: str, operation: _WaitingOperation) -> None:
         del self._reads[table].waiting[operation]
         self._sim.blame(self._name_lookup(table))
         self._fail_waiting(table, operation, _error(None))
@@ -393,7 +393,7 @@ class _Batch(ABC):
     def _send(self, positions: Sequence[int]) -> None:
         """Request rows from one partition."""
 
-    def _answered(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
+    def _on_answer(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
         """Handle a partition's reply or a timeout: resend rows that have moved, or finish if nothing is pending."""
         self._open -= 1
         elsewhere = self._take(positions, reply)
@@ -428,7 +428,7 @@ class _Reading(_Batch):
         check_count(self._rows, MAX_ROWS_READ)
         if self._columns:
             _check_columns(self._columns)
-        self._query_all(schema, tuple([schema.encoded_key(key) for key in self._rows]), until_ns)
+        self._query_all(schema, tuple([schema.encode_key(key) for key in self._rows]), until_ns)
 
     def _send(self, positions: Sequence[int]) -> None:
         keys = self._keys
@@ -436,7 +436,7 @@ class _Reading(_Batch):
             keys = tuple([keys[position] for position in positions])
         self._requests.service.query(
             keys[0],
-            partial(self._answered, positions),
+            partial(self._on_answer, positions),
             body=ReadRows(keys, self._columns),
             size_bytes=_HEAD_BYTES + sum(map(len, keys)),
             until_ns=self._until_ns,
@@ -490,13 +490,13 @@ class _Writing(_Batch):
         """Validate and send the request."""
         rows = self._rows
         check_count(rows, MAX_ROWS_WRITTEN)
-        keys = tuple([schema.encoded_key(write.key) for write in rows])
+        keys = tuple([schema.encode_key(write.key) for write in rows])
         if len(keys) > 1 and len(dict.fromkeys(keys)) < len(keys):
             raise OtsError(PARAMETER_INVALID, f"a batch writes a row of {schema.name} twice")
         writes, sizes = [], []
         for key, write in zip(keys, rows, strict=True):
             row = write.row or {}
-            sizes.append(checked_bytes(key, row))
+            sizes.append(check_and_measure_row(key, row))
             writes.append(Write(write.kind, key, tuple(row.items()), write.drop, write.condition))
         if sum(sizes) > MAX_BYTES_WRITTEN:
             raise OtsError(PARAMETER_INVALID, f"a write has at most {MAX_BYTES_WRITTEN} bytes; found {sum(sizes)}")
@@ -507,13 +507,13 @@ class _Writing(_Batch):
         self._id = self._request or self._requests.next_id()
         self._query_all(schema, keys, until_ns)
 
-    def _answered(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
+    def _on_answer(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
         if reply is not None and reply.ok:
             self._retried += tuple(positions) if tries > 1 else ()
         elif any(position in self._retried for position in positions):
             # An attempt before the split may have written them, so a rejection leaves the outcome unknown.
             reply = None
-        super()._answered(positions, reply, tries)
+        super()._on_answer(positions, reply, tries)
 
     def _send(self, positions: Sequence[int]) -> None:
         writes, sizes = self._writes, self._sizes
@@ -522,7 +522,7 @@ class _Writing(_Batch):
             sizes = [sizes[position] for position in positions]
         self._requests.service.query(
             writes[0].key,
-            partial(self._answered, positions),
+            partial(self._on_answer, positions),
             write=True,
             body=WriteRows(self._id, writes, self._together, self._final),
             size_bytes=_HEAD_BYTES + sum(sizes),
@@ -581,20 +581,20 @@ class _Scan:
         limit = MAX_ROWS_SCANNED if self._left is None else min(self._left, MAX_ROWS_SCANNED)
         self._requests.service.query(
             low,
-            self._answered,
+            self._on_answer,
             body=ScanRows(low, self._end, limit, MAX_BYTES_SCANNED, self._columns),
             size_bytes=_HEAD_BYTES + len(low) + len(self._end),
             until_ns=self._until_ns,
         )
 
-    def _answered(self, reply: Answered | None, _: int) -> None:
+    def _on_answer(self, reply: Answered | None, _: int) -> None:
         if reply is None or not reply.ok:
             error = _error(reply)
             self._requests.count_error("scan", self._schema.name, error.code)
             self._done(error)
             return
         found: RowsScanned = reply.body
-        self._rows += [(decoded_key(key), row) for key, row in found.rows]
+        self._rows += [(decode_key(key), row) for key, row in found.rows]
         if self._left is not None:
             self._left -= len(found.rows)
         if found.next and found.next < self._end and self._left != 0:

@@ -13,7 +13,7 @@ from typing import get_args
 
 from feitian_sim.kernel import KIB, MIB
 from feitian_sim.services.ots.errors import INVALID_KEY, PARAMETER_INVALID, OtsError
-from feitian_sim.services.ots.keys import KEY_TYPES, Key, KeyType, encoded_key, table_prefix
+from feitian_sim.services.ots.keys import KEY_TYPES, Key, KeyType, encode_key, table_prefix
 from feitian_sim.services.ots.rows import Row, row_bytes, size_of
 
 MAX_TABLES = 64
@@ -61,7 +61,7 @@ class TableSchema:
             if kind not in get_args(KeyType):
                 raise _invalid(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
 
-    def encoded_key(self, values: Key, *, is_whole: bool = True) -> bytes:
+    def encode_key(self, values: Key, *, is_whole: bool = True) -> bytes:
         """Encode a row key, or a key prefix from the leading columns if ``is_whole`` is False.
 
         Raises :class:`OtsError` if the values do not match the key columns.
@@ -76,7 +76,7 @@ class TableSchema:
                     raise _invalid(f"an integer has 64 bits; found {value}")
             elif 4 * len(value) > MAX_KEY_COLUMN_BYTES and size_of(value) > MAX_KEY_COLUMN_BYTES:
                 raise _invalid(f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
-        return encoded_key(self.prefix, values)
+        return encode_key(self.prefix, values)
 
 
 def check_name(name: str, what: str) -> None:
@@ -90,7 +90,7 @@ def _is_name(name: str) -> bool:
     return _NAME.fullmatch(name) is not None
 
 
-def checked_bytes(key: bytes, row: Row) -> int:
+def check_and_measure_row(key: bytes, row: Row) -> int:
     """Validate a row to be written and return its size. Raises :class:`OtsError` if it violates a write limit."""
     if len(row) > MAX_CELLS:
         raise _invalid(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")

@@ -20,12 +20,12 @@ def _amplification(tables: Tables) -> Measured:
     return ratio(flushed + tables.settled_total(_COMPACTION, "written_bytes"), flushed)
 
 
-def _at_end(column: str) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
+def _sum_at_end(column: str) -> Callable[[Tables], Measured]:
+    def measure(tables: Tables) -> Measured:
         uses = tables.columns(_USE)
         return float(uses[column][uses["is_end"].astype(bool)].sum()) if uses else None
 
-    return measured
+    return measure
 
 
 METRICS: tuple[Metric, ...] = (
@@ -77,7 +77,7 @@ METRICS: tuple[Metric, ...] = (
         "ots.rows_bytes",
         "B",
         "Bytes of the rows in all partitions at the end, with those that newer ones hide (ots.partition_use).",
-        _at_end("rows_bytes"),
+        _sum_at_end("rows_bytes"),
         label="OTS row data",
         category="level",
     ),
@@ -85,7 +85,7 @@ METRICS: tuple[Metric, ...] = (
         "ots.files_bytes",
         "B",
         "Bytes of all sorted files at the end, each counted once (ots.partition_use).",
-        _at_end("files_bytes"),
+        _sum_at_end("files_bytes"),
         label="OTS sorted file size",
         category="level",
     ),

@@ -24,7 +24,7 @@ from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
-from feitian_sim.services.ots.keys import Key, KeyType, decoded_key, encoded_key, first_column, table_prefix
+from feitian_sim.services.ots.keys import Key, KeyType, decode_key, encode_key, first_column, table_prefix
 from feitian_sim.services.ots.metrics import USER
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
@@ -69,7 +69,7 @@ class OtsCell:
         bounds = list_bounds(self._splits)
         # Default partitions share files, so that the number of workers does not decide what pangu.dataset must be.
         shared = {
-            encoded_key(table_prefix(name), key)
+            encode_key(table_prefix(name), key)
             for name, table in self._tables.items()
             if table.partitions is None
             for key in splits[name]
@@ -125,7 +125,7 @@ class OtsCell:
     def expect_reads(self, table: str, names: Iterable[str]) -> None:
         """Before the run, register an endless sample of the initial records that a load reads, to warm the caches."""
         prefix = table_prefix(table)
-        self._initial.expect_reads(self._records[table], (encoded_key(prefix, (name,)) for name in names))
+        self._initial.expect_reads(self._records[table], (encode_key(prefix, (name,)) for name in names))
 
     def _session(self, endpoint: Endpoint, number: int, *, is_of_workload: bool) -> NuwaClient:
         name = f"ots.{endpoint.identity}.{number}"
@@ -143,10 +143,10 @@ class OtsCell:
         machine = self._context.datacenter.setup_machine
         owner = self._sim.owner("ots.setup")
         endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(USER))
-        submitted = partial(self._submitted, self.client(endpoint, internal=True))
+        submitted = partial(self._on_submitted, self.client(endpoint, internal=True))
         self._fuxi.client(machine, USER, owner).submit_service(self._service.name, self._service, submitted)
 
-    def _submitted(self, tables: TableClient, answer: object) -> None:
+    def _on_submitted(self, tables: TableClient, answer: object) -> None:
         if not isinstance(answer, Submitted):
             raise ScenarioError(f"ots: Fuxi rejects the service {self._service.name}: {answer}")
         self._sim.process(self._create_tables(tables))
@@ -195,12 +195,12 @@ def _records(table: TableConfig) -> Records:
 def _split_evenly(records: Records, partitions: int) -> Sequence[Key]:
     """Return the keys that split the records into partitions of equal size."""
     cuts = dict.fromkeys(records.count * place // partitions for place in range(1, partitions))
-    return [decoded_key(records.key(cut)) for cut in cuts if cut]
+    return [decode_key(records.key(cut)) for cut in cuts if cut]
 
 
 def list_bounds(splits: Mapping[str, Sequence[Key]]) -> tuple[bytes, ...]:
     """Return the ascending start keys of all partitions, given the keys at which each table is split."""
-    lows = {encoded_key(table_prefix(table), key[:1]) for table, keys in splits.items() for key in ((), *keys)}
+    lows = {encode_key(table_prefix(table), key[:1]) for table, keys in splits.items() for key in ((), *keys)}
     return b"", *sorted(lows)
 
 

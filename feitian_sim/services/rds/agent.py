@@ -46,7 +46,7 @@ class DatabaseAgent:
         members = self._program.on(self.process.machine)
         left = [len(members)]
 
-        def stopped() -> None:
+        def on_stopped() -> None:
             left[0] -= 1
             if not self._is_drained:
                 # The host was returned to service during the handover.
@@ -55,7 +55,7 @@ class DatabaseAgent:
                 call.reply(m.Stopped())
 
         for member in members:
-            member.pause(stopped)
+            member.pause(on_stopped)
         if not members:
             call.reply(m.Stopped())
 

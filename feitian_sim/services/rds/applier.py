@@ -66,9 +66,9 @@ class Applier:
             record = self._queue.popleft()
             entry = [record, False]
             self._started.append(entry)
-            self._compute(self._row_ns * record.row_count, self._computed, entry)
+            self._compute(self._row_ns * record.row_count, self._on_computed, entry)
 
-    def _computed(self, entry: list[Any]) -> None:
+    def _on_computed(self, entry: list[Any]) -> None:
         entry[1] = True
         if not self._is_applying:
             self._is_applying = True
@@ -84,7 +84,7 @@ class Applier:
         if self._drained is not None and self.oldest is None:
             self._drained.arrived(None)
 
-    def drained(self) -> Steps:
+    def drain(self) -> Steps:
         """Wait until all queued records are applied."""
         if self.oldest is not None:
             self._drained = CallEvent(self._sim)

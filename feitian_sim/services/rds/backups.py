@@ -108,7 +108,7 @@ class BackupStore:
         objects = self._objects_of(member.instance)
         while True:
             try:
-                backup, parts = restore_plan(*(yield from listed(objects, bucket, wanted.database)), wanted.at)
+                backup, parts = restore_plan(*(yield from list_backups(objects, bucket, wanted.database)), wanted.at)
             except (NotArchivedYet, OssError):
                 # The source database may still be archiving.
                 yield member.sim.timeout(_CHECK_NS)
@@ -143,22 +143,22 @@ def _replay(member: Member, records: Iterable[Redo]) -> Steps:
     for record in records:
         if record.lsn > log.last_lsn:
             while not log.has_room(record.size_bytes):
-                yield from log.room()
+                yield from log.await_room()
             log.append(record)
-            yield from log.durable(record.lsn)
+            yield from log.await_durable(record.lsn)
             yield from storage.apply(record)
 
 
-def listed(
+def list_backups(
     objects: ObjectClient, bucket: str, database: str
 ) -> Generator[Any, Any, tuple[list[FullBackup], list[ArchivedLog]]]:
     """List a database's full backups and archived log segments in OSS."""
-    backups = yield from _names(objects, bucket, f"{database}/backup/")
-    archive = yield from _names(objects, bucket, f"{database}/log/")
+    backups = yield from _list_numbers(objects, bucket, f"{database}/backup/")
+    archive = yield from _list_numbers(objects, bucket, f"{database}/log/")
     return [FullBackup(*numbers) for numbers in backups], [ArchivedLog(*numbers) for numbers in archive]
 
 
-def _names(objects: ObjectClient, bucket: str, prefix: str) -> Generator[Any, Any, list[tuple[int, ...]]]:
+def _list_numbers(objects: ObjectClient, bucket: str, prefix: str) -> Generator[Any, Any, list[tuple[int, ...]]]:
     """List the objects under ``prefix`` and return the numbers parsed from each name."""
     found: list[tuple[int, ...]] = []
     after = ""
@@ -217,7 +217,7 @@ class _BackupWork:
         except OssError as error:
             if error.code != BUCKET_ALREADY_EXISTS:
                 raise
-        backups, archive = yield from listed(self._objects, self._config.bucket, self._database)
+        backups, archive = yield from list_backups(self._objects, self._config.bucket, self._database)
         self._archived_lsn = max([part.last_lsn for part in archive], default=0)
         return sorted(backups)
 
@@ -260,21 +260,21 @@ class _BackupWork:
             if not self._continues:
                 raise OssError(OPERATION_ABORTED, "another member is primary")
             yield self._sim.timeout(self._config.archive_every // 100)
-        name = f"{self._database}/backup/{_numbers(backup)}"
+        name = f"{self._database}/backup/{_format_numbers(backup)}"
         yield from self._objects.put(bucket, name, _content_of(b"-", 1))
         self._sim.emit(BackedUp(self._database, name, storage.end_page, backup.last_lsn, start_ns))
         return backup
 
 
 def _pages_name(database: str, start_ns: int, first: int) -> str:
-    return f"{database}/pages/{_numbers((start_ns, first))}"
+    return f"{database}/pages/{_format_numbers((start_ns, first))}"
 
 
 def _log_name(database: str, part: ArchivedLog) -> str:
-    return f"{database}/log/{_numbers(part)}"
+    return f"{database}/log/{_format_numbers(part)}"
 
 
-def _numbers(numbers: Iterable[int]) -> str:
+def _format_numbers(numbers: Iterable[int]) -> str:
     return "-".join([f"{number:020}" for number in numbers])
 
 

@@ -189,7 +189,7 @@ class DatabaseClient:
         ``until_ns``: the time at which the caller gives up, if that is before the client's own deadline.
         """
         start_ns, unfinished, tries = self.sim.now, self.sim.unfinished, 0
-        connection, number = self._connection()
+        connection, number = self._take_connection()
         transaction: OpenTransaction | None = None
 
         def attempt(attempts: int, until_ns: int) -> Steps:
@@ -200,7 +200,7 @@ class DatabaseClient:
 
         unfinished_number = unfinished.start(start_ns, TransactionEnded.kind, op, self.load or self.name)
         try:
-            result = yield from self._retried(attempt, until_ns, op)
+            result = yield from self._run_with_retries(attempt, until_ns, op)
         except RdsError as error:
             self._emit(op, start_ns, tries, error.code, False)
             raise
@@ -211,7 +211,7 @@ class DatabaseClient:
         self._emit(op, start_ns, tries, "", transaction is not None and transaction.is_unreplicated)
         return result
 
-    def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str) -> Steps:
+    def _run_with_retries(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str) -> Steps:
         """Run ``attempt(number, until_ns)`` under the client policy. ``op`` labels the emitted facts."""
         sim, policy, attempts, pause_ns = self.sim, self._policy, 0, 0
         until_ns = policy.start(sim.now, until_ns)
@@ -240,7 +240,7 @@ class DatabaseClient:
         yield sim.timeout(max(0, min(FAIL_FAST_NS, until_ns - sim.now)))
         raise RdsError(TOO_MANY_CONNECTIONS, "the circuit breaker is open")
 
-    def _connection(self) -> tuple[str, int]:
+    def _take_connection(self) -> tuple[str, int]:
         if self._free:
             return self._free.pop()
         self._connections += 1
@@ -322,7 +322,7 @@ class DatabaseClient:
             start_ns, TransactionEnded.kind, REPLICA_READ, self.load or self.name
         )
         try:
-            found: m.RowsRead = yield from self._retried(attempt, until_ns, REPLICA_READ)
+            found: m.RowsRead = yield from self._run_with_retries(attempt, until_ns, REPLICA_READ)
         except RdsError as error:
             self._emit(REPLICA_READ, start_ns, tries, error.code, False)
             raise

@@ -55,7 +55,7 @@ class Follower:
             config.apply_cpu,
             member.instance.compute,
             member.run,
-            self._applied,
+            self._on_applied,
         )
         self._fence = Fence()
         #: The epoch of the primary that it follows; 0 while it follows none.
@@ -107,7 +107,7 @@ class Follower:
         self._append_queued()
         self._is_requesting = True
         # Everything received so far will be written, or was rejected.
-        yield from log.durable(log.last_lsn)
+        yield from log.await_durable(log.last_lsn)
         message = m.Follow(
             database=member.database.name,
             member=member.name,
@@ -182,15 +182,15 @@ class Follower:
             call.reply(m.RedoTaken(log.last_lsn))
         else:
             self._unanswered.append((log.last_lsn, call))
-        self._applied()
+        self._on_applied()
 
     def _append_later(self) -> Steps:
         """Wait until a checkpoint frees space in the full log, then append the remaining records."""
-        yield from self._storage.log.room()
+        yield from self._storage.log.await_room()
         self._is_full = False
         self._append_queued()
 
-    def durable(self) -> None:
+    def on_durable(self) -> None:
         """Acknowledge newly durable records to the primary, and queue them to be applied."""
         log = self._storage.log
         while self._unanswered and self._unanswered[0][0] <= log.durable_lsn:
@@ -199,7 +199,7 @@ class Follower:
         if not self._storage.is_partial:
             self.applier.take(log.since(self.applier.taken_lsn) or ())
 
-    def _applied(self) -> None:
+    def _on_applied(self) -> None:
         """Advance the time up to which this follower has all commits."""
         lsn = self._storage.applied_lsn
         while self._marks and self._marks[0][0] <= lsn:
@@ -235,7 +235,7 @@ class Follower:
             number = storage.log.last_lsn - followed.common_lsn
             self._sim.emit(Rewound(member.database.name, member.name, followed.common_lsn, number))
             all_pages = all_pages or len(given_up) != number
-        yield from self.applier.drained()
+        yield from self.applier.drain()
         self._catch_up.start(storage.applied_lsn)
         yield from storage.start_copy()
         copied, start_lsn, reply = 0, followed.common_lsn, None
@@ -277,8 +277,8 @@ class Follower:
         self._is_over = True
         self.recheck()
         storage = self._storage
-        yield from storage.log.durable(storage.log.last_lsn)
-        yield from self.applier.drained()
+        yield from storage.log.await_durable(storage.log.last_lsn)
+        yield from self.applier.drain()
         self._catch_up.end(storage.applied_lsn)
 
 

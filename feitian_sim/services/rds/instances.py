@@ -51,17 +51,17 @@ def instances_of(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()
     """
     origin = origin_of(database, others)
     tables = tables_of(origin)
-    disks = {"vdb": _whole_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, initial_bytes(database, origin)))}
+    disks = {"vdb": _round_up_to_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, initial_bytes(database, origin)))}
     if database.log_disk:
         # Two headers precede the log.
-        disks["vdc"] = _whole_gib(2 * database.storage.log)
+        disks["vdc"] = _round_up_to_gib(2 * database.storage.log)
     return [
         MemberInstance(MemberSettings(database, name, role == "replica", tables, disks))
         for name, role in database.members
     ]
 
 
-def _whole_gib(size_bytes: int) -> int:
+def _round_up_to_gib(size_bytes: int) -> int:
     return -(-size_bytes // _GIB) * _GIB
 
 
@@ -77,9 +77,9 @@ class DatabaseInstances:
 
     def start(self, client: InstanceClient) -> None:
         """Request the VMs of all databases once ECS is ready."""
-        self._ecs.when_ready(partial(self._order, client))
+        self._ecs.when_ready(partial(self._schedule_databases, client))
 
-    def _order(self, client: InstanceClient) -> None:
+    def _schedule_databases(self, client: InstanceClient) -> None:
         for database in self._config.databases:
             # A restored database is created at its restore point, any other at once.
             start_ns = 0 if database.restore is None else database.restore.at

@@ -121,14 +121,14 @@ class _AllowsDataLoss(Invariant):
         self._boots: dict[str, int] = {}
 
     @on("rds.unflushed_acknowledged")
-    def _acknowledged(self, now_ns: int, fact: facts.UnflushedAcknowledged) -> None:
+    def _on_unflushed_acknowledged(self, now_ns: int, fact: facts.UnflushedAcknowledged) -> None:
         if fact.boot < self._boots.get(fact.member, 0):
             self._forget(fact.member, fact.lsn)
         else:
             self._unflushed[fact.member] = fact.lsn
 
     @on("rds.member_recovered")
-    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
+    def _on_member_recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
         self._boots[fact.member] = max(fact.boot, self._boots.get(fact.member, 0))
         if (lsn := self._unflushed.pop(fact.member, 0)) > fact.lsn:
             self._forget(fact.member, lsn)
@@ -137,15 +137,15 @@ class _AllowsDataLoss(Invariant):
         self._forgotten[member] = max(lsn, self._forgotten.get(member, 0))
 
     @on("rds.data_loss_allowed")
-    def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
+    def _on_data_loss_allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
         self._may_lose[fact.database] = None
 
     @on("rds.primary_elected")
-    def _was_elected(self, now_ns: int, fact: facts.PrimaryElected) -> None:
+    def _on_primary_elected(self, now_ns: int, fact: facts.PrimaryElected) -> None:
         self._elected.setdefault(fact.database, []).append(fact.member)
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+    def _on_primary_ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         if self._may_have_lost(fact):
             self._lossy[fact.database] = None
 
@@ -181,16 +181,16 @@ class SerializableBank(_AllowsDataLoss):
         self._restored: dict[str, tuple[str, int]] = {}
 
     @on("rds.restored")
-    def _was_restored(self, now_ns: int, fact: facts.Restored) -> None:
+    def _on_restored(self, now_ns: int, fact: facts.Restored) -> None:
         self._restored[fact.database] = (fact.source, fact.at_ns)
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == self._service:
             self._open[fact.client, fact.number] = (now_ns, fact)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None or fact.outcome == "fail":
             return
@@ -297,16 +297,16 @@ class NoIsolationAnomalies(_AllowsDataLoss):
         self._seen: dict[tuple[str, int], tuple[str, str, Transaction]] = {}
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == "rds-append":
-            planned = Transaction(f"{fact.client}.{fact.number}", "unknown", _steps(fact.op, fact.argument), now_ns)
+            planned = Transaction(f"{fact.client}.{fact.number}", "unknown", _parse_steps(fact.op, fact.argument), now_ns)
             self._seen[fact.client, fact.number] = fact.key, fact.op, planned
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         if (fact.client, fact.number) in self._seen:
             database, table, planned = self._seen[fact.client, fact.number]
-            steps = _steps(table, fact.result) if fact.outcome == "ok" else planned.steps
+            steps = _parse_steps(table, fact.result) if fact.outcome == "ok" else planned.steps
             ended = Transaction(planned.name, cast(Outcome, fact.outcome), steps, planned.start_ns, now_ns)
             self._seen[fact.client, fact.number] = database, table, ended
 
@@ -324,7 +324,7 @@ class NoIsolationAnomalies(_AllowsDataLoss):
                 self.violate(now_ns, f"the history of {database} has the anomaly {anomaly.name}: {anomaly.text}")
 
 
-def _steps(table: str, text: str) -> tuple[Step, ...]:
+def _parse_steps(table: str, text: str) -> tuple[Step, ...]:
     return tuple([Step(f"{table}[{key}]", of if isinstance(of, str) else tuple(of)) for key, of in json.loads(text)])
 
 
@@ -342,12 +342,12 @@ class MoneyIsConserved(Invariant):
         self._totals: dict[str, int] = {}
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == "rds" and fact.op in ("read", "read-replica"):
             self._requested[fact.client, fact.number] = (fact.load, fact.key)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         requested = self._requested.pop((fact.client, fact.number), None)
         if requested is None or fact.outcome != "ok":
             return
@@ -374,12 +374,12 @@ class CommitsAreKept(_AllowsDataLoss):
         self._last: dict[str, tuple[int, str]] = {}
 
     @on("rds.commit_answered")
-    def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
+    def _on_commit_answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
         if fact.lsn > self._last.get(fact.database, (0, ""))[0]:
             self._last[fact.database] = (fact.lsn, fact.member)
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+    def _on_primary_ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         lsn, member = self._last.get(fact.database, (0, ""))
         is_allowed = self._may_have_lost(fact)
         if lsn > fact.lsn and self.excuse("data-loss-allowed", is_allowed):
@@ -404,11 +404,11 @@ class OnePrimaryCommits(Invariant):
         self._newest: dict[str, tuple[int, str]] = {}
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+    def _on_primary_ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         self._newest[fact.database] = max(self._newest.get(fact.database, (0, "")), (fact.epoch, fact.member))
 
     @on("rds.commit_answered")
-    def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
+    def _on_commit_answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
         self.evaluated += 1
         epoch, member = self._newest[fact.database]
         if fact.epoch < epoch:
@@ -432,11 +432,11 @@ class LogsMatch(Invariant):
         self._inherited: dict[tuple[str, int], int] = {}
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+    def _on_primary_ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         self._inherited[fact.database, fact.epoch] = fact.lsn
 
     @on("rds.following")
-    def _follows(self, now_ns: int, fact: facts.Following) -> None:
+    def _on_following(self, now_ns: int, fact: facts.Following) -> None:
         self.evaluated += 1
         inherited = self._inherited.get((fact.database, fact.epoch), fact.lsn)
         if fact.lsn_epoch < fact.epoch and fact.lsn > inherited:

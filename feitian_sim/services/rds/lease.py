@@ -133,11 +133,11 @@ class PrimaryLease:
     def read_members(self, done: Callable[[tuple[str, ...] | None, bool], object]) -> None:
         """Read the in-sync set and call ``done(members, ok)``. ``members`` is None for a new database."""
 
-        def found(answer: Answer) -> None:
+        def on_read(answer: Answer) -> None:
             members = tuple(json.loads(answer.value)["in_sync"]) if answer.ok else None
             done(members, answer.error in ("", "no-node"))
 
-        self._members.read(found)
+        self._members.read(on_read)
 
     def write_members(self, epoch: int, members: tuple[str, ...], done: Callable[[bool], object]) -> None:
         """Replace the in-sync set, unless another primary has done so."""

@@ -121,7 +121,7 @@ def faults_hit_members(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem((*path, "target", "role"), message)
 
 
-def _size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
+def _check_size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
     rds = scenario.config(RdsConfig)
     if rds is None or not has_size_limits(scenario, "oss", "rds"):
         return
@@ -149,10 +149,10 @@ ERRORS: tuple[LintRule, ...] = (
     databases_are_possible,
     loads_have_databases,
     loads_have_replicas,
-    lambda scenario: size_errors(scenario, _size_limits(scenario)),
+    lambda scenario: size_errors(scenario, _check_size_limits(scenario)),
 )
 WARNINGS: tuple[LintRule, ...] = (
     faults_hit_members,
-    lambda scenario: size_warnings(scenario, _size_limits(scenario)),
+    lambda scenario: size_warnings(scenario, _check_size_limits(scenario)),
     lambda scenario: ineffective_keys(scenario, OPTION_RULES, scenario),
 )

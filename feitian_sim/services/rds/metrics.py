@@ -23,7 +23,7 @@ from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
 from feitian_sim.services.rds.facts import REPLICA_READ
 from feitian_sim.services.rds.outages import failover_times, find_times_s, list_outages
-from feitian_sim.services.rds.stalls import stalled
+from feitian_sim.services.rds.stalls import find_stalls
 
 _TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
 _READY = "rds.primary_ready"
@@ -39,7 +39,7 @@ def is_failure(code: str) -> bool:
     return code in _FAILURES
 
 
-def _per_s(tables: Tables) -> Measured:
+def _measure_throughput(tables: Tables) -> Measured:
     found = tables.settled(_TRANSACTION, error="")
     return per_active_s(tables, _TRANSACTION, len(found["time_s"])) if found else None
 
@@ -56,7 +56,7 @@ def _commit_latency(tables: Tables) -> Measured:
     return found["time_s"] - found["written_s"] if found else None
 
 
-def _unreplicated_ratio(tables: Tables) -> Measured:
+def _measure_unreplicated_ratio(tables: Tables) -> Measured:
     found = tables.settled(_COMMIT)
     return float(np.mean(found["is_unreplicated"])) if found and len(found["is_unreplicated"]) else None
 
@@ -65,12 +65,12 @@ def _count_unreplicated(tables: Tables) -> Measured:
     return float(np.count_nonzero(tables.settled(_COMMIT).get("is_unreplicated", ())))
 
 
-def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
+def _group_by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
     for name in dict.fromkeys(columns["database"].tolist()) if columns else ():
         yield name, rows(columns, database=name)
 
 
-def _failed(tables: Tables) -> Measured:
+def _count_failures(tables: Tables) -> Measured:
     found = tables.settled(_TRANSACTION)
     return float(np.count_nonzero(found["error"] != "")) if found else None
 
@@ -82,7 +82,7 @@ def _drop_replica_reads(columns: Mapping[str, Column]) -> Mapping[str, Column]:
 def _longest_pause(tables: Tables) -> Measured:
     # A read from a replica neither waits for the primary nor shows that it serves.
     unfinished = _drop_replica_reads(rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION))
-    databases = list(_by_database(_drop_replica_reads(tables.columns(_TRANSACTION))))
+    databases = list(_group_by_database(_drop_replica_reads(tables.columns(_TRANSACTION))))
     pauses = []
     for name, found in databases:
         in_flight = unfinished if len(databases) == 1 else rows(unfinished, load=tuple(np.unique(found["load"])))
@@ -101,17 +101,17 @@ def _longest_pause(tables: Tables) -> Measured:
 def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
     """Return a metric function for the time between two of the three :func:`failover_times` events."""
 
-    def measured(tables: Tables) -> Measured:
+    def measure(tables: Tables) -> Measured:
         found = list(failover_times(tables))
         parts = [(times_s[first], times_s[last]) for times_s in found if math.isfinite(times_s[first])]
         return lengths(parts, tables) if found else None
 
-    return measured
+    return measure
 
 
 def _trace_commits(tables: Tables) -> Iterator[tuple[Floats, Floats]]:
     """Yield for each read replica the times of the commits, and when it applied them (infinity if it has not)."""
-    for name, replicas in _by_database(tables.columns("rds.replica_applied")):
+    for name, replicas in _group_by_database(tables.columns("rds.replica_applied")):
         commits = tables.settled(_COMMIT, database=name)
         for member in dict.fromkeys(replicas["member"].tolist()) if commits else ():
             applied = rows(replicas, member=member)
@@ -148,18 +148,18 @@ def _measure_catch_ups(tables: Tables) -> Measured:
     return lengths(periods, tables) if periods else None
 
 
-def _restores_failed(tables: Tables) -> Measured:
+def _count_failed_restores(tables: Tables) -> Measured:
     failed = tables.count("rds.restore_failed")
     return float(failed) if failed or tables.count("rds.backed_up") else None
 
 
-def _lost(tables: Tables) -> Measured:
+def _count_lost_commits(tables: Tables) -> Measured:
     """Count the acknowledged commits that were missing from a later primary's log when it took over."""
     commits = tables.columns(_COMMIT)
     if not commits:
         return None
     lost = 0
-    for name, found in _by_database(commits):
+    for name, found in _group_by_database(commits):
         ready = rows(tables.columns(_READY), database=name)
         for epoch, lsn in zip(ready["epoch"].tolist(), ready["lsn"].tolist(), strict=True):
             is_lost = (found["epoch"] < epoch) & (found["lsn"] > lsn)
@@ -203,7 +203,7 @@ METRICS: tuple[Metric, ...] = (
         "rds.lost_transactions_count",
         "",
         "Commits that were answered and are missing from a later primary (rds.commit_answered, rds.primary_ready).",
-        _lost,
+        _count_lost_commits,
         label="committed transactions lost",
         category="loss",
         better="lower",
@@ -226,7 +226,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Transactions and reads from replicas that ended with an error after the warm-up, after all retries "
         "(rds.transaction). Those that the client rolled back on purpose do not count.",
-        _failed,
+        _count_failures,
         label="failed RDS transactions",
         category="failure",
         better="lower",
@@ -237,7 +237,7 @@ METRICS: tuple[Metric, ...] = (
         "1/s",
         "Transactions of clients that have committed, and reads that replicas have answered, over the loads' active time "
         "after the warm-up (rds.transaction).",
-        _per_s,
+        _measure_throughput,
         label="RDS transaction rate",
         category="rate",
         better="higher",
@@ -311,7 +311,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the commits after the warm-up that were acknowledged without replication to a standby "
         "(rds.commit_answered with is_unreplicated).",
-        _unreplicated_ratio,
+        _measure_unreplicated_ratio,
         label="share of RDS commits without a second copy",
         category="share",
         better="lower",
@@ -385,7 +385,7 @@ METRICS: tuple[Metric, ...] = (
         "rds.restores_failed_count",
         "",
         "New databases that did not start, since the state to restore is not in the backups (rds.restore_failed).",
-        _restores_failed,
+        _count_failed_restores,
         label="failed RDS restores",
         category="failure",
         better="lower",
@@ -414,6 +414,6 @@ LIMITATIONS = (declare_sample_limit("rds", _count_cached_pages),)
 def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
     """Yield lost transactions, databases that never started, cold caches and limitations."""
     yield from diagnose_loss(run, "rds.lost_transactions_count", "RDS", "committed transaction")
-    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from diagnose_stalls(run, find_stalls(run.tables))
     yield from warn_of_rising_hits("rds.cache_use", "RDS's buffer pools", run.tables)
     yield from diagnose_limitations(run, LIMITATIONS)

@@ -103,7 +103,7 @@ class Primary:
         self._config = member.database.replication
         self.epoch = epoch
         self._transactions = Transactions(
-            self._sim, member.instance.owner, self._storage, self._database.transactions, self._aborted
+            self._sim, member.instance.owner, self._storage, self._database.transactions, self._on_aborted
         )
         #: The transaction of each connection.
         self._open: dict[str, Transaction] = {}
@@ -145,7 +145,7 @@ class Primary:
         message: m.Execute = call.message
         transaction: Transaction | None = None
         try:
-            transaction = self._transaction(message)
+            transaction = self._find_or_start_transaction(message)
             results, rows_bytes = [], 0
             transaction.is_running = True
             for statement in message.statements:
@@ -175,7 +175,7 @@ class Primary:
             # Another primary may have answered others meanwhile.
             call.reply(m.Rejected(SERVER_LOST, "this server is not the primary any more"))
 
-    def _transaction(self, message: m.Execute) -> Transaction:
+    def _find_or_start_transaction(self, message: m.Execute) -> Transaction:
         """Find or start the transaction that a request belongs to."""
         connection, number = message.connection, message.transaction
         found = self._open.get(connection)
@@ -231,7 +231,7 @@ class Primary:
             self._transactions.roll_back(transaction)
         self._forget(transaction)
 
-    def _aborted(self, transaction: Transaction) -> None:
+    def _on_aborted(self, transaction: Transaction) -> None:
         if transaction.error == DEADLOCK:
             self._sim.trace(DeadlockFound, self._database.name)
 
@@ -331,7 +331,7 @@ class Primary:
         epochs = tuple(storage.log.epochs)
         call.reply(m.PagesCopied(images, first_lsn, storage.applied_lsn, storage.end_page, epochs))
 
-    def durable(self) -> None:
+    def on_durable(self) -> None:
         """Replicate newly durable records, and release the commits that can now be acknowledged."""
         self.gate.durable_lsn = self._storage.log.durable_lsn
         for link in list(self._links.values()):
@@ -382,8 +382,8 @@ class Primary:
             link.address,
             message,
             max(self._config.standby_timeout, 3 * self._config.heartbeat),
-            partial(self._answered, link, size_bytes, self._sim.now),
-            partial(self._lost, link),
+            partial(self._on_follower_answer, link, size_bytes, self._sim.now),
+            partial(self._on_follower_lost, link),
         )
         call.behind = link.last_batch
         return call.number
@@ -398,12 +398,12 @@ class Primary:
             due_ns = self._config.heartbeat
         self._member.instance.owner.call_later(due_ns, self._beat, link)
 
-    def _lost(self, link: _Link, _: CallError) -> None:
+    def _on_follower_lost(self, link: _Link, _: CallError) -> None:
         """Stop replicating to a follower that does not answer. It will resubscribe."""
         if self._links.get(link.name) is link:
             del self._links[link.name]
 
-    def _answered(self, link: _Link, size_bytes: int, sent_ns: int, reply: Any) -> None:
+    def _on_follower_answer(self, link: _Link, size_bytes: int, sent_ns: int, reply: Any) -> None:
         if self._links.get(link.name) is not link:
             return
         if not isinstance(reply, m.RedoTaken):
@@ -476,9 +476,9 @@ class Primary:
         """Write the in-sync set to Nuwa, retrying until it matches the desired one."""
         if not self._is_writing and self._member.serves(self):
             self._is_writing = True
-            self._member.lease.write_members(self.epoch, self._in_sync, partial(self._written_in_sync, self._in_sync))
+            self._member.lease.write_members(self.epoch, self._in_sync, partial(self._on_in_sync_written, self._in_sync))
 
-    def _written_in_sync(self, members: tuple[str, ...], ok: bool) -> None:
+    def _on_in_sync_written(self, members: tuple[str, ...], ok: bool) -> None:
         self._is_writing = False
         if ok:
             self._written = members
@@ -504,7 +504,7 @@ class Primary:
         for transaction in list(self._open.values()):
             self._roll_back(transaction)
         log = self._storage.log
-        yield from log.durable(log.last_lsn)
+        yield from log.await_durable(log.last_lsn)
         until_ns = self._sim.now + self._config.standby_timeout
         while self._is_standby_behind and self._sim.now < until_ns:
             yield self._sim.timeout(self._config.heartbeat // 100)

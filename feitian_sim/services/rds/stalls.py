@@ -8,7 +8,7 @@ from feitian_sim.kernel import SECOND, Stalled, silent_since_s
 from feitian_sim.kernel.measures.metric import Tables, rows
 
 
-def stalled(tables: Tables) -> Iterator[Stalled]:
+def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """The databases whose primary has never served."""
     ordered, before_s = tables.columns("rds.database_requested"), silent_since_s(tables)
     if not ordered:

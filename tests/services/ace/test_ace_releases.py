@@ -7,10 +7,10 @@ from collections import Counter
 import pytest
 
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.services.ace.control.records import AppInstance, Application, packed, unpacked
+from feitian_sim.services.ace.control.records import AppInstance, Application, decode_application, encode_application
 from feitian_sim.services.ace.control.rolling import next_step
 from feitian_sim.services.ace.facts import InstanceClosed
-from feitian_sim.services.ace.stalls import stalled
+from feitian_sim.services.ace.stalls import find_stalls
 from tests.support.services.ace_harness import AceHarness
 
 
@@ -159,7 +159,7 @@ def test_a_control_server_that_has_known_no_health_takes_nothing_away():
 
 def test_records_are_read_as_they_were_written():
     one = record(2, ("a", "1"), ("b", "2")).with_instance("a", is_leaving=True, address="tcp://r0/m0:80")
-    assert unpacked(packed(one)) == one
+    assert decode_application(encode_application(one)) == one
 
 
 def test_an_application_without_a_healthy_instance_is_said_at_the_end():
@@ -168,7 +168,7 @@ def test_an_application_without_a_healthy_instance_is_said_at_the_end():
         harness.run(10)
         for probe in harness.sim.probes:
             probe()
-    (found,) = stalled(Tables(harness.tables.columns, duration_s=200))
+    (found,) = find_stalls(Tables(harness.tables.columns, duration_s=200))
     assert (found.what, found.reason) == ("application (app)", "its instances do not pass their health checks")
 
 

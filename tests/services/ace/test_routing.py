@@ -34,18 +34,18 @@ def served_by(make_harness: AceHarness) -> Counter[str]:
 def test_health_rises_and_falls_after_checks_in_a_row():
     health = Health(HealthConfig(rise=2, fall=3))
     assert not health.is_healthy
-    assert health.checked(True), "of a new instance one check is enough"
-    assert [health.checked(ok) for ok in (False, False, True, False, False)] == [False] * 5
-    assert health.checked(False)
-    assert [health.checked(True), health.checked(True)] == [False, True]
+    assert health.record_check(True), "of a new instance one check is enough"
+    assert [health.record_check(ok) for ok in (False, False, True, False, False)] == [False] * 5
+    assert health.record_check(False)
+    assert [health.record_check(True), health.record_check(True)] == [False, True]
 
 
 def test_an_instance_that_rejects_gets_nothing_until_it_has_passed_its_checks():
     health = Health(HealthConfig(rise=2))
-    health.checked(True)
-    assert health.rejected()
-    assert [health.checked(True), health.checked(True)] == [False, True]
-    assert not Health(HealthConfig(mark_down_on_error=False)).rejected()
+    health.record_check(True)
+    assert health.record_rejection()
+    assert [health.record_check(True), health.record_check(True)] == [False, True]
+    assert not Health(HealthConfig(mark_down_on_error=False)).record_rejection()
 
 
 @pytest.mark.parametrize("balance", ["least-outstanding", "round-robin"])

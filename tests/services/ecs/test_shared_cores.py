@@ -116,11 +116,11 @@ def test_pages_are_dirty_once_however_often_they_are_written():
     memory = GuestMemory(sim, 1000)
     memory.write_steadily(100, 300)
     sim.run_until(2 * SECOND)
-    assert memory.copied() == 200
+    assert memory.take_dirty_bytes() == 200
     sim.run_until(12 * SECOND)
-    assert memory.copied() == 300
+    assert memory.take_dirty_bytes() == 300
     memory.write(2000)
-    assert memory.copied() == 1000
+    assert memory.take_dirty_bytes() == 1000
 
 
 def test_queued_work_counts_as_cpu_time_only_when_it_runs():

@@ -13,7 +13,7 @@ import pytest
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.services.odps.config import TableConfig
 from feitian_sim.services.odps.errors import OdpsError
-from feitian_sim.services.odps.tables import first_table
+from feitian_sim.services.odps.tables import load_initial_table
 from tests.support.services.odps_harness import OdpsHarness
 
 ROWS = [(f"s{number % 7}", f"2024-01-0{1 + number % 3}", number * number % 101) for number in range(2000)]
@@ -222,7 +222,7 @@ def test_a_table_whose_file_does_not_fit_is_rejected(folder: Path) -> None:
 def test_a_file_with_unusable_names_of_columns_is_rejected(tmp_path: Path, content: bytes, message: str) -> None:
     (tmp_path / "mine.csv").write_bytes(content)
     with pytest.raises(ScenarioError, match=message):
-        first_table(TableConfig(name="mine", file="mine.csv"), tmp_path.joinpath)
+        load_initial_table(TableConfig(name="mine", file="mine.csv"), tmp_path.joinpath)
 
 
 def test_a_type_that_the_service_does_not_have_becomes_the_nearest_one(tmp_path: Path) -> None:
@@ -230,7 +230,8 @@ def test_a_type_that_the_service_does_not_have_becomes_the_nearest_one(tmp_path:
     rows = {"count": pa.array([200], pa.uint8()), "city": pa.array(["Oslo"]).dictionary_encode()}
     pyarrow.parquet.write_table(pa.table(rows), tmp_path / "mine.parquet")
     tables = [
-        first_table(TableConfig(name="mine", file=file), tmp_path.joinpath)[0] for file in ("mine.csv", "mine.parquet")
+        load_initial_table(TableConfig(name="mine", file=file), tmp_path.joinpath)[0]
+        for file in ("mine.csv", "mine.parquet")
     ]
     assert [table.columns for table in tables] == [(("opens", "STRING"),), (("count", "BIGINT"), ("city", "STRING"))]
 

@@ -21,7 +21,7 @@ from feitian_sim.services.odps.metrics import load_requests
 from feitian_sim.services.odps.query_job import JobBuilder, StageCost
 from feitian_sim.services.odps.records import Partition, partition_id
 from feitian_sim.services.odps.stored_table import StoredTable
-from feitian_sim.services.odps.tables import first_table
+from feitian_sim.services.odps.tables import load_initial_table
 from tests.support.load_requests import measure_whole_run
 from tests.support.paths import TEST_DATA
 from tests.support.services.odps_harness import OdpsHarness
@@ -52,7 +52,7 @@ class Planner:
         self.config = OdpsConfig.model_validate(defaults | settings)
 
     def find(self, _: str, name: str) -> StoredTable | None:
-        for table, partitions in (first_table(table, Path) for table in self.config.tables if table.name == name):
+        for table, partitions in (load_initial_table(table, Path) for table in self.config.tables if table.name == name):
             records = [
                 Partition(partition_id(table, values), table.id, values, ((str(values), *files[0][:2]),))
                 for values, files in partitions
@@ -158,7 +158,7 @@ def test_filters_prune_partitions_and_count_once(source: str, partitions: int) -
 def test_partitions_follow_from_statistics(statistics: dict[str, Any], expected: dict[str, int]) -> None:
     config = TableConfig.model_validate(LOG | {"statistics": {"dt": statistics}})
     assert TableConfig.model_validate(config.model_dump(mode="json")) == config
-    assert {values[0]: files[0][1] for values, files in first_table(config, Path)[1]} == expected
+    assert {values[0]: files[0][1] for values, files in load_initial_table(config, Path)[1]} == expected
 
 
 @pytest.mark.parametrize(
@@ -171,7 +171,7 @@ def test_partitions_follow_from_statistics(statistics: dict[str, Any], expected:
 )
 def test_unclear_partitions_are_rejected(statistics: dict[str, Any], message: str) -> None:
     with pytest.raises(ScenarioError, match=message):
-        first_table(TableConfig.model_validate(LOG | {"statistics": {"dt": statistics}}), Path)
+        load_initial_table(TableConfig.model_validate(LOG | {"statistics": {"dt": statistics}}), Path)
 
 
 @pytest.mark.parametrize(

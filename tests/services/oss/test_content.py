@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from feitian_sim.services.oss.content import Run, etag_of, from_record, joined, part_of, size_of, to_records
+from feitian_sim.services.oss.content import Run, concatenate, etag_of, from_record, part_of, size_of, to_records
 
 RUNS = st.builds(Run, st.sampled_from("ab"), st.integers(0, 9), st.integers(1, 9))
-CONTENTS = st.lists(RUNS, max_size=5).map(lambda runs: joined([tuple(runs)]))
+CONTENTS = st.lists(RUNS, max_size=5).map(lambda runs: concatenate([tuple(runs)]))
 
 
 def bytes_of(content):
@@ -20,7 +20,7 @@ def bytes_of(content):
 @pytest.mark.slow
 @given(CONTENTS, CONTENTS, st.integers(0, 50), st.integers(0, 50))
 def test_parts_and_sums_are_those_of_the_bytes(one, other, start, end):
-    assert bytes_of(joined([one, other])) == bytes_of(one) + bytes_of(other)
+    assert bytes_of(concatenate([one, other])) == bytes_of(one) + bytes_of(other)
     assert bytes_of(part_of(one, start, end)) == bytes_of(one)[start:end]
     assert size_of(one) == len(bytes_of(one))
 
@@ -34,5 +34,5 @@ def test_the_entity_tag_is_the_same_exactly_for_the_same_bytes(one, other):
 def test_records_say_what_was_written(content, block_bytes):
     records = to_records(content, block_bytes, (b"key", b""))
     assert [size for size, _ in records[:-1]] == [block_bytes] * (len(records) - 1)
-    assert joined([from_record(value)[0] for _, value in records]) == content
+    assert concatenate([from_record(value)[0] for _, value in records]) == content
     assert all(from_record(value)[1] == [b"key", b""] for _, value in records)

@@ -26,7 +26,7 @@ def listed(names, prefix, delimiter, maximum):
             found = [path for path in rows if page.low <= path < page.high][:wanted]
             read += len(found)
             page.add([(row_key(path), (Version("null", 0),)) for path in found], is_last=len(found) < wanted)
-        shown = page.listed()
+        shown = page.build_reply()
         pages.append(sorted([*(entry.key for entry in shown.objects), *shown.prefixes], key=str.encode))
         after = shown.next
         if not after:

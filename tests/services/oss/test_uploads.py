@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.services.oss.content import content_of, joined
+from feitian_sim.services.oss.content import concatenate, content_of
 from feitian_sim.services.oss.index import Index
 from feitian_sim.services.oss.messages import PartInfo
 from feitian_sim.services.oss.uploads import Uploads
@@ -40,7 +40,7 @@ def test_an_object_is_made_of_the_parts_that_are_named(harness):
     (info,) = harness.do(client.complete_upload("films", "a", upload, [infos[0], infos[2]]))
     assert info.etag.endswith("-2")
     (got,) = harness.do(client.get("films", "a"))
-    assert got.content == joined([parts[1], parts[5]])
+    assert got.content == concatenate([parts[1], parts[5]])
     assert harness.do(client.list_uploads("films")) == [()]
     harness.run(harness.sim.now / 1e9 + 60)
     # The part that was not named has no file any more.

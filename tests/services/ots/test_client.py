@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import SECOND, FactTables, Simulation
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
-from feitian_sim.services.ots.keys import encoded_key, table_prefix
+from feitian_sim.services.ots.keys import encode_key, table_prefix
 from feitian_sim.services.ots.messages import Condition, ReadRows, ScanRows, WriteRows
 from feitian_sim.services.ots.row_requests import RowWrite
 from tests.support.services.fake_tables import FakePartitions, table_client
@@ -33,7 +33,7 @@ class Harness:
 
     def key(self, *values: str | int) -> bytes:
         """A key of the table as bytes."""
-        return encoded_key(table_prefix("orders"), values)
+        return encode_key(table_prefix("orders"), values)
 
     def do(self, *steps: Generator[Any, Any, Any]) -> Any:
         """Run operations side by side; the result of the last."""

@@ -9,8 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as some
 
 from feitian_sim.services.ots.keys import (
-    decoded_key,
-    encoded_key,
+    decode_key,
+    encode_key,
     first_column,
     table_of,
     table_prefix,
@@ -36,16 +36,16 @@ def _two_keys(types: list[str]) -> Any:
 def test_keys_sort_as_their_columns(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """Python compares tuples column by column, text by code points and bytes by their values."""
     first, second = keys
-    assert (encoded_key(_TABLE, first) < encoded_key(_TABLE, second)) == (first < second)
-    assert (encoded_key(_TABLE, first) == encoded_key(_TABLE, second)) == (first == second)
+    assert (encode_key(_TABLE, first) < encode_key(_TABLE, second)) == (first < second)
+    assert (encode_key(_TABLE, first) == encode_key(_TABLE, second)) == (first == second)
 
 
 @pytest.mark.slow
 @given(_SCHEMAS.flatmap(_two_keys))
 def test_a_key_reports_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """Without a schema."""
-    key = encoded_key(_TABLE, keys[0])
-    assert decoded_key(key) == keys[0]
+    key = encode_key(_TABLE, keys[0])
+    assert decode_key(key) == keys[0]
     assert table_of(key) == "orders"
 
 
@@ -53,8 +53,8 @@ def test_a_key_reports_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tu
 @given(_SCHEMAS.flatmap(_two_keys))
 def test_keys_with_the_same_first_column_are_together(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """They lie between that column alone and the next one, where a partition may start."""
-    first, second = (encoded_key(_TABLE, key) for key in keys)
-    assert first_column(first) == encoded_key(_TABLE, keys[0][:1])
+    first, second = (encode_key(_TABLE, key) for key in keys)
+    assert first_column(first) == encode_key(_TABLE, keys[0][:1])
     assert (first_column(first) == first_column(second)) == (keys[0][0] == keys[1][0])
     assert first.startswith(first_column(first))
 
@@ -64,5 +64,5 @@ def test_a_table_has_its_own_range_of_keys() -> None:
     tables = [("", 0), ("a", 0), ("a", 1), ("a", 255), ("a", 256), ("a_", 0), ("ab", 7)]
     prefixes = [table_prefix(name, number) for name, number in tables]
     for (name, number), prefix, after in zip(tables, prefixes, [*prefixes[1:], b"\xff"], strict=True):
-        assert prefix < encoded_key(prefix, ("\U0010ffff",)) < table_prefix(name, number + 1) <= after
+        assert prefix < encode_key(prefix, ("\U0010ffff",)) < table_prefix(name, number + 1) <= after
         assert first_column(prefix) == prefix

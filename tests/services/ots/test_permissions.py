@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from feitian_sim.services.ots.keys import encoded_key, table_prefix
+from feitian_sim.services.ots.keys import encode_key, table_prefix
 from feitian_sim.services.ots.messages import ReadRows, ScanRows, Write, WriteRows
 from feitian_sim.zhongkui.resources import Pattern
 
 
 def _key(table: str, *values: str) -> bytes:
-    return encoded_key(table_prefix(table), values)
+    return encode_key(table_prefix(table), values)
 
 
 def test_rows_of_one_table_need_a_permission_on_it() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 
-from feitian_sim.services.ots.keys import decoded_key, encoded_key, table_prefix
+from feitian_sim.services.ots.keys import decode_key, encode_key, table_prefix
 from feitian_sim.services.ots.records import Records, record_name
 from feitian_sim.services.ots.rows import Blob
 
@@ -23,8 +23,8 @@ def test_records_are_in_the_order_of_their_keys() -> None:
     records = Records(table_prefix("usertable"), 5000, fields=2, field_bytes=100)
     keys = [records.key(place) for place in range(records.count)]
     assert keys == sorted(keys)
-    assert {decoded_key(key)[0] for key in keys} == {record_name(number) for number in range(5000)}
-    (name,) = decoded_key(keys[7])
+    assert {decode_key(key)[0] for key in keys} == {record_name(number) for number in range(5000)}
+    (name,) = decode_key(keys[7])
     cell = Blob(int(str(name)[4:]).to_bytes(8), 100)
     assert records.row(7) == {"field0": cell, "field1": cell}
 
@@ -36,5 +36,5 @@ def test_rows_before_a_key_are_counted() -> None:
     keys = [records.key(place) for place in range(records.count)]
     names = ["", "user", "user0", "user10", "user100", "user1234567890123456789012", "user6x", "user9", "userx", "x"]
     others = [key[:-2] + end for key in keys[::20] for end in (b"\0", b"00\0", b"0", b"")]
-    for key in (*keys, *others, *(encoded_key(prefix, (name,)) for name in names), b"", b"a", b"z"):
+    for key in (*keys, *others, *(encode_key(prefix, (name,)) for name in names), b"", b"a", b"z"):
         assert records.rows_before(key) == bisect_left(keys, key), key

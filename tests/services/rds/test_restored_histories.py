@@ -20,8 +20,8 @@ _ROWS = [(5, "items", '[["insert", 1, "x"]]', '["x"]')]
 
 def _record(invariant: SerializableBank, database: str, step: Step) -> None:
     time_s, op, argument, result = step
-    invariant._invoked(time_s * SECOND, Invoked(invariant._service, "load", "client", time_s, database, op, argument))
-    invariant._returned(time_s * SECOND, Returned("load", "client", time_s, "ok", result))
+    invariant._on_invoked(time_s * SECOND, Invoked(invariant._service, "load", "client", time_s, database, op, argument))
+    invariant._on_returned(time_s * SECOND, Returned("load", "client", time_s, "ok", result))
 
 
 @pytest.mark.parametrize("database", ["copy", "copy-of-copy"])
@@ -41,8 +41,8 @@ def test_only_the_state_at_the_restore_point_is_accepted(
     invariant = oracle()
     for step in history:
         _record(invariant, "origin", step)
-    invariant._was_restored(7 * SECOND, Restored("copy", "origin", restore_s * SECOND, 0, 0))
-    invariant._was_restored(8 * SECOND, Restored("copy-of-copy", "copy", 8 * SECOND, 0, 0))
+    invariant._on_restored(7 * SECOND, Restored("copy", "origin", restore_s * SECOND, 0, 0))
+    invariant._on_restored(8 * SECOND, Restored("copy-of-copy", "copy", 8 * SECOND, 0, 0))
     _record(invariant, database, read)
     with nullcontext() if state_s == restore_s else pytest.raises(InvariantViolated):
         invariant.at_end(10 * SECOND)

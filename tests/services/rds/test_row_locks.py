@@ -25,7 +25,7 @@ def test_the_queue_for_one_row_is_not_searched_for_each_arrival() -> None:
         for transaction in map(Transaction, range(1, 50)):
             locks.take(transaction, f"own-{transaction.number}", exclusive=True)
             locks.wait(Request(transaction, "hot", exclusive=True, granted=noop))
-            assert locks.victim(transaction) is None
+            assert locks.choose_victim(transaction) is None
     assert blockers.call_count < 50
 
 
@@ -42,7 +42,7 @@ def test_there_is_a_victim_exactly_if_the_waits_form_a_cycle() -> None:
         elif transaction.number not in locks._waiting and not locks.take(transaction, row, exclusive):
             locks.wait(Request(transaction, row, exclusive, noop))
             waits = nx.DiGraph({request.holder: list(locks.blockers(request)) for request in locks._waiting.values()})
-            has_victim = locks.victim(transaction) is not None
+            has_victim = locks.choose_victim(transaction) is not None
             assert has_victim != nx.is_directed_acyclic_graph(waits)
             if has_victim:
                 deadlocks += 1

@@ -56,7 +56,7 @@ class StorageHarness:
     def commit(self, writes: dict[Any, Any]) -> None:
         """Commit and wait until it is durable."""
         record = self.do(self.storage.commit(writes, 1))
-        self.do(self.storage.log.durable(record.lsn))
+        self.do(self.storage.log.await_durable(record.lsn))
 
     def rows(self, table: str = "a") -> dict[Any, Any]:
         found: dict[Any, Any] = {}

@@ -56,7 +56,7 @@ class TransactionHarness:
             raise
         if commit:
             lsn = yield from self.transactions.write(transaction, 1)
-            yield from self.storage.log.durable(lsn)
+            yield from self.storage.log.await_durable(lsn)
             self.transactions.end(transaction)
         else:
             self.transactions.roll_back(transaction)

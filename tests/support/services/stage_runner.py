@@ -23,7 +23,7 @@ from feitian_sim.services.odps.sql import (
     run_stage,
     split,
 )
-from feitian_sim.services.odps.sql.plan import _at
+from feitian_sim.services.odps.sql.plan import _fill_in_time
 from feitian_sim.services.odps.sql.types import type_name
 
 
@@ -134,4 +134,4 @@ def run_whole(query: Query | str, tables: Mapping[str, pa.Table], *, now_ns: int
         (parsed,) = parse(query, tables_as_catalogue(tables))
         assert isinstance(parsed, Query)
         query = parsed
-    return run_stage(_at(query.bound, now_ns).sql(dialect="duckdb"), tables)
+    return run_stage(_fill_in_time(query.bound, now_ns).sql(dialect="duckdb"), tables)

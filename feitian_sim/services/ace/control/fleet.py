@@ -78,7 +78,7 @@ class Fleet:
             self.enlist(instance.name, instance.address)
         if instance.is_leaving:
             self.leave(instance.name)
-        self._owner.process(self._incarnation(instance))
+        self._owner.process(self._run_instance(instance))
 
     def leave(self, name: str) -> None:
         """Drain and delete an instance."""
@@ -92,26 +92,26 @@ class Fleet:
         self._listed[name] = address
         path, content = self._path(name), address.encode()
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             if answer.error == "exists":
-                self._nuwa.read("get", path, compared, fresh=True)
+                self._nuwa.read("get", path, on_read, fresh=True)
 
-        def compared(answer: Answer) -> None:
+        def on_read(answer: Answer) -> None:
             if (not answer.ok or answer.value != content) and self._listed.get(name) == address:
                 # Delete and recreate the entry, since routers watch the names in the list.
-                self._nuwa.delete(path, deleted)
+                self._nuwa.delete(path, on_deleted)
 
-        def deleted(_: Answer) -> None:
+        def on_deleted(_: Answer) -> None:
             # A later boot may have been enlisted meanwhile.
             if name in self._listed:
                 self.enlist(name, self._listed[name])
 
-        self._nuwa.create(path, content, written)
+        self._nuwa.create(path, content, on_written)
 
     def _path(self, name: str) -> str:
         return f"{directory_of(pool_of(self._config.name))}{name}"
 
-    def _incarnation(self, instance: AppInstance) -> Steps:
+    def _run_instance(self, instance: AppInstance) -> Steps:
         name = instance.name
         if instance.is_made or (yield from self._request_instance(instance)):
             yield self._leaving[name]

@@ -19,7 +19,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.autoscaler import Autoscaler, Load, sum_utilization
 from feitian_sim.services.ace.control.fleet import Fleet
-from feitian_sim.services.ace.control.records import AppInstance, Application, packed
+from feitian_sim.services.ace.control.records import AppInstance, Application, encode_application
 from feitian_sim.services.ace.control.rollback import Answers, decide_release
 from feitian_sim.services.ace.control.rolling import is_complete, next_step
 from feitian_sim.services.ace.facts import (
@@ -104,7 +104,7 @@ class Reconciler:
         self._is_writing, self._is_stale = True, False
         then, self._then = self._then, []
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             self._is_writing = False
             if not self._owner.alive:
                 return
@@ -117,7 +117,7 @@ class Reconciler:
             if self._is_stale and not self._is_writing:
                 self._write()
 
-        self._file.write(packed(self.record), written)
+        self._file.write(encode_application(self.record), on_written)
 
     # Incoming messages
 
@@ -146,7 +146,7 @@ class Reconciler:
         self._answers.clear()
         self._progress_ns = self._sim.now
 
-    def started(self, message: m.Started, done: Callable[[], object]) -> None:
+    def on_instance_started(self, message: m.Started, done: Callable[[], object]) -> None:
         """Record and publish the address of an instance that has started serving, possibly on a new host.
 
         The message of a superseded boot can arrive after that of its successor, and is ignored then.
@@ -162,7 +162,7 @@ class Reconciler:
         changed = self.record.with_instance(message.instance, address=message.address, boot=message.boot)
         self._change(changed, enlist, done)
 
-    def reported(self, router: str, report: m.PoolReport) -> None:
+    def on_report(self, router: str, report: m.PoolReport) -> None:
         """Handle a router's load and health report: update instance health, autoscale and reconcile."""
         self._reports[router] = self._sim.now, report
         versions = {instance.address: instance.version for instance in self.record.instances}
@@ -175,14 +175,14 @@ class Reconciler:
         self._scale()
         self._reconcile()
 
-    def _router_reports(self) -> dict[str, m.PoolReport]:
+    def _collect_live_reports(self) -> dict[str, m.PoolReport]:
         """The last reports of the live routers."""
         since_ns = self._sim.now - _MISSED * self._report_ns
         return {router: report for router, (time_ns, report) in self._reports.items() if time_ns >= since_ns}
 
     def _evaluate_health(self) -> None:
         healthy: dict[str, int] = {}
-        received = self._router_reports()
+        received = self._collect_live_reports()
         for report in received.values():
             for target in report.targets:
                 if target.is_healthy:
@@ -205,7 +205,7 @@ class Reconciler:
     def _scale(self) -> None:
         if self._autoscaler is None:
             return
-        received = self._router_reports()
+        received = self._collect_live_reports()
         load = Load(
             serving=len([instance for instance in self.record.staying if instance.name in self._healthy_ns]),
             busy=sum_utilization(target for report in received.values() for target in report.targets),
@@ -227,12 +227,12 @@ class Reconciler:
         """Take the next rollout or scaling step, and set a timer for the next soak-time or health deadline."""
         rollout, now_ns = self.config.rollout, self._sim.now
         available = [name for name, since_ns in self._healthy_ns.items() if now_ns - since_ns >= rollout.soak]
-        if not self._router_reports():
+        if not self._collect_live_reports():
             # Without a live router, the recorded health is out of date.
             available = []
         self._evaluate_release(available)
         self._replace_unhealthy()
-        while step := next_step(self.record, dict.fromkeys(available), self._in_flight(), rollout.surge):
+        while step := next_step(self.record, dict.fromkeys(available), self._count_in_flight(), rollout.surge):
             if step.leaving:
                 self._take_away(step.leaving, "replaced" if self.record.released_ns else "scaled")
             if step.new_instances:
@@ -245,11 +245,11 @@ class Reconciler:
         if times:
             self._reconcile_at(min(times))
 
-    def _in_flight(self) -> dict[str, int]:
+    def _count_in_flight(self) -> dict[str, int]:
         """The number of requests in flight at each instance."""
         names = {instance.address: instance.name for instance in self.record.instances}
         found: dict[str, int] = {}
-        for report in self._router_reports().values():
+        for report in self._collect_live_reports().values():
             for target in report.targets:
                 name = names.get(target.address, "")
                 found[name] = found.get(name, 0) + target.in_flight
@@ -308,11 +308,11 @@ class Reconciler:
         start = [partial(self.fleet.start, instance) for instance in new]
         self._change(changed, *[partial(self._sim.emit, fact) for fact in reported], *start)
 
-    def made(self, name: str, then: Callable[[], object]) -> None:
+    def on_instance_created(self, name: str, then: Callable[[], object]) -> None:
         """Record that ECS has created an instance."""
         self._change(self.record.with_instance(name, is_made=True), then)
 
-    def gone(self, name: str) -> None:
+    def on_instance_deleted(self, name: str) -> None:
         """Remove a deleted instance from the record."""
         left = tuple([instance for instance in self.record.instances if instance.name != name])
         self._change(replace(self.record, instances=left))
@@ -325,7 +325,7 @@ class Reconciler:
         healthy = sum(instance.name in self._healthy_ns for instance in self.record.instances)
         return healthy >= min(self.record.wanted, self.config.instances)
 
-    def unfinished(self) -> list[str]:
+    def list_unfinished(self) -> list[str]:
         """For checkers: how the application differs from its desired state."""
         record = self.record
         found = [f"{it} does not serve" for it in record.instances if it.name not in self._healthy_ns]
@@ -337,7 +337,7 @@ class Reconciler:
 
     def sample(self) -> None:
         """Emit how many instances of each version are starting, healthy, unhealthy and draining."""
-        reported = {target.address for report in self._router_reports().values() for target in report.targets}
+        reported = {target.address for report in self._collect_live_reports().values() for target in report.targets}
         for version in dict.fromkeys([instance.version for instance in self.record.instances]):
             there = [instance for instance in self.record.instances if instance.version == version]
             staying = [instance for instance in there if not instance.is_leaving]

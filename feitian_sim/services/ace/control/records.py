@@ -69,7 +69,7 @@ _pack = msgpack.Packer().pack
 _values = attrgetter(*[field.name for field in fields(AppInstance)])
 
 
-def packed(application: Application) -> bytes:
+def encode_application(application: Application) -> bytes:
     """Serialize an application record for storage in a Nuwa file."""
     app = application
     row = app.name, app.version, app.good, app.wanted, app.released_ns, app.last, app.tokens
@@ -77,7 +77,7 @@ def packed(application: Application) -> bytes:
     return made
 
 
-def unpacked(content: bytes) -> Application:
+def decode_application(content: bytes) -> Application:
     """Deserialize an application record from the content of a Nuwa file."""
     row = msgpack.unpackb(content, use_list=False)
     return replace(Application(*row[:-1]), instances=tuple([AppInstance(*values) for values in row[-1]]))

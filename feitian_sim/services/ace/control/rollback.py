@@ -26,7 +26,7 @@ class Answers:
         return self.errors / self.requests if self.requests else 0.0
 
 
-def fault_of(new: Answers, old: Answers, maximum: float, min_requests: int = MIN_REQUESTS) -> str:
+def find_rollback_reason(new: Answers, old: Answers, maximum: float, min_requests: int = MIN_REQUESTS) -> str:
     """Return a reason if the new error rate exceeds the old by more than ``maximum``; otherwise "".
 
     The result is also "" until the new version has answered ``min_requests`` requests.
@@ -60,7 +60,7 @@ def decide_release(
     instances run the new version and are available. ``is_late`` means that the progress deadline has passed.
     ``can_roll_back`` is false if the released version is the last good one.
     """
-    fault = fault_of(new, good, error_margin, 1 if is_late else MIN_REQUESTS)
+    fault = find_rollback_reason(new, good, error_margin, 1 if is_late else MIN_REQUESTS)
     if not fault and is_complete:
         is_unproven = new.requests < MIN_REQUESTS and can_roll_back
         if is_unproven and has_traffic and not is_late:

@@ -42,15 +42,15 @@ def next_step(
     ]
     spare = len([instance for instance in staying if instance.name in available]) - wanted
     if spare > 0:
-        leaving += _least_busy([instance for instance in old if instance.name in available], in_flight)[:spare]
+        leaving += _sort_by_in_flight([instance for instance in old if instance.name in available], in_flight)[:spare]
     too_many = len(new) - wanted
     if too_many > 0:
         serving = [instance for instance in new if instance.name in available]
-        leaving += (missing[::-1] + _least_busy(serving, in_flight))[:too_many]
+        leaving += (missing[::-1] + _sort_by_in_flight(serving, in_flight))[:too_many]
     return Step(new_instances, tuple(leaving)) if new_instances or leaving else None
 
 
-def _least_busy(instances: Collection[AppInstance], in_flight: Mapping[str, int]) -> list[str]:
+def _sort_by_in_flight(instances: Collection[AppInstance], in_flight: Mapping[str, int]) -> list[str]:
     """Return the instance names, sorted by number of in-flight requests, fewest first."""
     return sorted([instance.name for instance in instances], key=lambda name: in_flight.get(name, 0))
 

@@ -19,7 +19,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Fleet, Instances
 from feitian_sim.services.ace.control.reconciler import Reconciler
-from feitian_sim.services.ace.control.records import Application, unpacked
+from feitian_sim.services.ace.control.records import Application, decode_application
 from feitian_sim.services.ace.errors import NOT_FOUND
 from feitian_sim.services.ace.permissions import ENGINE, RELEASE
 from feitian_sim.services.ace.ports import CONTROL_PORT, CONTROL_ROLE
@@ -63,8 +63,8 @@ class ControlServer(ElectedServer[Term]):
         self._sim = sim
         self._parts = parts
         self._elected_term: Term | None = None
-        self.serve(m.Started, _started, ENGINE)
-        self.serve(m.Report, _reported, ENGINE)
+        self.serve(m.Started, _on_instance_started, ENGINE)
+        self.serve(m.Report, _on_report, ENGINE)
         self.serve(m.ReleaseVersion, _release, RELEASE)
 
     def elected(self) -> None:
@@ -86,7 +86,11 @@ class ControlServer(ElectedServer[Term]):
                 self.step_down()
                 return
             first = config.versions[0].version
-            record = unpacked(answer.value) if answer.ok else Application(config.name, first, first, config.instances)
+            record = (
+                decode_application(answer.value)
+                if answer.ok
+                else Application(config.name, first, first, config.instances)
+            )
             reconciler = Reconciler(
                 sim=self._sim,
                 owner=term.owner,
@@ -104,8 +108,8 @@ class ControlServer(ElectedServer[Term]):
                 nuwa=client,
                 config=config,
                 image=parts.image,
-                made=reconciler.made,
-                gone=reconciler.gone,
+                made=reconciler.on_instance_created,
+                gone=reconciler.on_instance_deleted,
             )
             term.reconcilers[config.name] = reconciler
             reconciler.start(fleet)
@@ -118,15 +122,15 @@ class ControlServer(ElectedServer[Term]):
             self._elected_term.owner.kill()
 
 
-def _started(term: Term, call: IncomingCall) -> None:
+def _on_instance_started(term: Term, call: IncomingCall) -> None:
     message: m.Started = call.message
-    term.reconcilers[message.application].started(message, lambda: call.reply(m.Done()))
+    term.reconcilers[message.application].on_instance_started(message, lambda: call.reply(m.Done()))
 
 
-def _reported(term: Term, call: IncomingCall) -> None:
+def _on_report(term: Term, call: IncomingCall) -> None:
     report: m.Report = call.message
     for pool in report.pools:
-        term.reconcilers[pool.application].reported(report.router, pool)
+        term.reconcilers[pool.application].on_report(report.router, pool)
     call.reply(m.Done())
 
 

@@ -17,7 +17,7 @@ class Health:
         self._in_a_row = 0
         self.is_healthy = False
 
-    def checked(self, ok: bool) -> bool:
+    def record_check(self, ok: bool) -> bool:
         """Record the result of a health check; returns whether the state changed."""
         if ok == self.is_healthy:
             self._in_a_row = 0
@@ -29,7 +29,7 @@ class Health:
         self._set_health(ok)
         return True
 
-    def rejected(self) -> bool:
+    def record_rejection(self) -> bool:
         """Record that the instance rejected a request; returns whether the state changed."""
         if not self._config.mark_down_on_error or not self.is_healthy:
             return False

@@ -162,7 +162,7 @@ class Pool:
 
     # Instances
 
-    def listed(self, addresses: tuple[str, ...]) -> None:
+    def on_instances_listed(self, addresses: tuple[str, ...]) -> None:
         """Set the list of instances; it takes effect when the router has reloaded its configuration."""
         is_reloading, self._updates = self._updates is not None, addresses
         if not is_reloading:
@@ -189,7 +189,7 @@ class Pool:
         """Health-check an instance now, and periodically until it is removed."""
         if target.is_known:
             health = self._routing.health
-            checked = partial(self._checked, target)
+            checked = partial(self._on_health_checked, target)
             message = m.Check(self._config.name)
             self._endpoint.call(target.address, message, health.timeout, checked, lambda _: checked(None))
             self._owner.call_later(health.every, self._check, target)
@@ -197,12 +197,12 @@ class Pool:
     def _busy_ratio(self, target: Target) -> float:
         return target.busy_ns.per_s / (SECOND * self._cores)
 
-    def _checked(self, target: Target, reply: m.Checked | None) -> None:
+    def _on_health_checked(self, target: Target, reply: m.Checked | None) -> None:
         ok = reply is not None and reply.is_healthy
         if reply is not None:
             # By the time of the sample: a late reply would make the next window too short for its CPU time.
             target.busy_ns.add(reply.sampled_ns, reply.busy_ns)
-        has_changed = target.health.checked(ok)
+        has_changed = target.health.record_check(ok)
         if self._sim.facts.wants(HealthChecked):
             health = self._routing.health
             router, state = self._endpoint.address, (target.health.is_healthy, self._busy_ratio(target))
@@ -238,7 +238,7 @@ class Pool:
                 wait_ns = max(0, min(self._routing.queue_timeout, request.until_ns - now_ns))
                 self._owner.call_later(wait_ns, self._give_up, request, tries)
 
-    def _sticky(self, request: Request) -> Target | None:
+    def _find_sticky_target(self, request: Request) -> Target | None:
         """The instance for which a request waits if it is busy, by session affinity."""
         sticky = self._targets.get(request.visit.cookie) if self._routing.affinity else None
         return sticky if sticky is not None and sticky.health.is_healthy and sticky not in request.tried else None
@@ -246,19 +246,19 @@ class Pool:
     def _free_for(self, request: Request) -> list[Target]:
         """The instances that may get a request now."""
         threads, tried = self._config.threads, request.tried
-        if (sticky := self._sticky(request)) is not None:
+        if (sticky := self._find_sticky_target(request)) is not None:
             return [sticky] if sticky.in_flight < threads else []
         free = [target for target in self._targets.values() if target.health.is_healthy and target.in_flight < threads]
         return ([target for target in free if target not in tried] or free) if tried else free
 
-    def _chosen(self, free: list[Target]) -> Target:
+    def _choose_target(self, free: list[Target]) -> Target:
         target = self._balancer.choose(free)
         if target not in free:
             raise invalid_result(self._balancer, "choose", target, "one of the targets that it was given")
         return target
 
     def _send(self, request: Request, free: list[Target]) -> None:
-        target = self._sticky(request) or self._chosen(free)
+        target = self._find_sticky_target(request) or self._choose_target(free)
         request.is_queued, request.sent_ns = False, self._sim.now
         target.in_flight += 1
         self._sim.trace(RequestSent, self._endpoint.address, target.address, request.visit.request, target.in_flight)
@@ -266,14 +266,14 @@ class Pool:
             target.address,
             m.Serve(request.visit),
             self._policy.timeout_ns(request.sent_ns, request.until_ns),
-            partial(self._answered, request, target),
-            partial(self._failed, request, target),
+            partial(self._on_answer, request, target),
+            partial(self._on_failure, request, target),
         )
 
-    def _answered(self, request: Request, target: Target, reply: Any) -> None:
+    def _on_answer(self, request: Request, target: Target, reply: Any) -> None:
         self._sim.trace(RequestReturned, self._endpoint.address, target.address)
         if type(reply) is m.Closed:
-            self._rejected(request, target)
+            self._on_rejection(request, target)
             return
         target.requests += 1
         target.errors += reply.status >= PAGE_FAILED
@@ -284,7 +284,7 @@ class Pool:
         else:
             self._policy.succeeded(now_ns)
         if reply.status == UNAVAILABLE:
-            self._again(request, target, UNAVAILABLE, may_repeat=True)
+            self._retry_or_fail(request, target, UNAVAILABLE, may_repeat=True)
             return
         if self._queue.predicts:
             self._queue.observe(now_ns - request.sent_ns, request.visit.page)
@@ -292,25 +292,25 @@ class Pool:
         self._answer(request, m.Answer(reply.status, reply.version, target.address, tries, reply.size_bytes, self._via))
         self._free(target)
 
-    def _failed(self, request: Request, target: Target, error: CallError) -> None:
+    def _on_failure(self, request: Request, target: Target, error: CallError) -> None:
         self._sim.trace(RequestReturned, self._endpoint.address, target.address)
         self._policy.failed(self._sim.now)
         self._balancer.record_answer(target, self._sim.now - request.sent_ns, ok=False)
         if error.kind in _NOT_STARTED:
-            self._rejected(request, target)
+            self._on_rejection(request, target)
             return
         target.requests += 1
         target.errors += 1
         may_repeat = request.visit.page not in self._writing
-        self._again(request, target, GATEWAY_TIMEOUT if error.kind == "deadline" else BAD_GATEWAY, may_repeat)
+        self._retry_or_fail(request, target, GATEWAY_TIMEOUT if error.kind == "deadline" else BAD_GATEWAY, may_repeat)
 
-    def _rejected(self, request: Request, target: Target) -> None:
+    def _on_rejection(self, request: Request, target: Target) -> None:
         """Handle a request that the instance did not start because it is gone or stopping."""
-        if target.health.rejected():
+        if target.health.record_rejection():
             self._changed()
-        self._again(request, target, BAD_GATEWAY, may_repeat=True)
+        self._retry_or_fail(request, target, BAD_GATEWAY, may_repeat=True)
 
-    def _again(self, request: Request, target: Target, status: int, may_repeat: bool) -> None:
+    def _retry_or_fail(self, request: Request, target: Target, status: int, may_repeat: bool) -> None:
         """Retry a request that ``target`` did not answer, or fail it with ``status`` if no retry is allowed."""
         request.tried.append(target)
         tries, pause_ns = len(request.tried), None

@@ -89,7 +89,7 @@ class Router:
         }
         for name, pool in self.pools.items():
             pool.emit_listed(self._report_ns)
-            self._resolver.follow(pool_of(name), pool.listed, process.owner)
+            self._resolver.follow(pool_of(name), pool.on_instances_listed, process.owner)
         process.later(self._report_ns, self._measure)
         self._report()
 
@@ -130,9 +130,9 @@ class Router:
             return
         self._is_reporting, self._has_updates = True, False
         report = m.Report(self.process.machine.name, tuple([pool.report() for pool in self.pools.values()]))
-        self._finder.call(report, _CALL_NS, self._reported, self._reported)
+        self._finder.call(report, _CALL_NS, self._on_report_ended, self._on_report_ended)
 
-    def _reported(self, _: object) -> None:
+    def _on_report_ended(self, _: object) -> None:
         self._is_reporting = False
         if self._has_updates:
             self._report()

@@ -46,7 +46,7 @@ class GuestMemory:
         """Bytes of the pages that were written since they were last copied."""
         return min(self.size_bytes, self._dirty_bytes + self._steady_bytes())
 
-    def copied(self) -> int:
+    def take_dirty_bytes(self) -> int:
         """Mark all dirty pages as clean at the start of a copy, and return their size in bytes."""
         dirty_bytes = self.dirty_bytes
         self._dirty_bytes, self._since_ns = 0, self._sim.now

@@ -79,7 +79,7 @@ class PreCopy:
         converge = None if config.auto_converge is None else AutoConverge(config.auto_converge)
         # Rounds and bytes that do not count against the limits.
         free_rounds = free_bytes = 0
-        guest.memory.copied()
+        guest.memory.take_dirty_bytes()
         left_bytes = guest.memory.size_bytes
         while True:
             started_ns = self._sim.now
@@ -93,13 +93,13 @@ class PreCopy:
                 free_rounds, free_bytes = self._rounds, self._sent_bytes
             if is_short or self._rounds - free_rounds >= config.rounds or self._sent_bytes - free_bytes >= max_bytes:
                 break
-            left_bytes = guest.memory.copied()
+            left_bytes = guest.memory.take_dirty_bytes()
             if converge is not None:
                 self._set_throttle(converge.throttle)
         self._paused_ns = self._sim.now
         guest.owner.pause()
         guest.cores.pause()
-        left_bytes = guest.memory.copied()
+        left_bytes = guest.memory.take_dirty_bytes()
         self._set_throttle(0.0)
         yield from self._send(left_bytes)
         for disk in tuple(guest.disks.values()):

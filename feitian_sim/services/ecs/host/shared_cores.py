@@ -65,16 +65,16 @@ class VirtualCores:
     def throttle(self, running: float) -> None:
         """Let the vCPUs run only for the fraction ``running`` of the time."""
         before, self.running = self.wanted, running
-        self._changed(before)
+        self._on_demand_changed(before)
         if self.cores is not None:
             self.pace_changed()
 
     def keep_busy(self, millicores: int) -> None:
         """Set the steady background load, in millicores."""
         before, self._steady = self.wanted, millicores
-        self._changed(before)
+        self._on_demand_changed(before)
 
-    def _changed(self, before: int) -> None:
+    def _on_demand_changed(self, before: int) -> None:
         if self.cores is not None and self.wanted != before:
             self.busy.set(self.wanted)
             self.cores.wants(self.wanted - before)
@@ -87,7 +87,7 @@ class VirtualCores:
             return
         before = self.wanted
         self._in_flight[computation] = None
-        self._changed(before)
+        self._on_demand_changed(before)
         if self.cores is not None and not computation.parts:
             self._schedule(computation)
 
@@ -101,7 +101,7 @@ class VirtualCores:
         )
         if computation.speed:
             takes_ns = computation.left_ns if computation.speed == 1.0 else int(computation.left_ns / computation.speed)
-            sim.call_later(takes_ns, self._over, computation, computation.parts)
+            sim.call_later(takes_ns, self._on_computed, computation, computation.parts)
         # Otherwise the host has no cores: the computation waits until it gets some.
 
     def _settle(self, computation: _Computation) -> None:
@@ -113,7 +113,7 @@ class VirtualCores:
         )
         computation.parts += 1
 
-    def _over(self, computation: _Computation, parts: int) -> None:
+    def _on_computed(self, computation: _Computation, parts: int) -> None:
         if parts != computation.parts or not self.owner.alive:
             return
         before = self.wanted
@@ -122,7 +122,7 @@ class VirtualCores:
             following = self._waiting.popleft()
             self._in_flight[following] = None
             self._schedule(following)
-        self._changed(before)
+        self._on_demand_changed(before)
         self.owner.run(computation.then, *computation.args)
 
     def pace_changed(self) -> None:

@@ -90,7 +90,7 @@ class InstancesLoad(PacedLoad):
 
     @field_validator("flavours")
     @classmethod
-    def _weighted(cls, flavours: Mapping[str, float]) -> Mapping[str, float]:
+    def _check_weights(cls, flavours: Mapping[str, float]) -> Mapping[str, float]:
         if min(flavours.values()) < 0 or not sum(flavours.values()):
             raise ValueError("weights are not negative, and one of them is above 0")
         return flavours

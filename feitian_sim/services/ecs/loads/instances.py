@@ -77,9 +77,9 @@ class InstanceUsers:
     def _start(self, number: int, ended: Ended) -> None:
         """Create a VM, with its own random stream for its flavour, lifetime and operations."""
         draws = self._context.stream(self.name, f"instance-{self._driver.started}", "life")
-        self._sim.process(self._live(draws, ended))
+        self._sim.process(self._run_lifecycle(draws, ended))
 
-    def _live(self, draws: Stream, ended: Ended) -> Steps:
+    def _run_lifecycle(self, draws: Stream, ended: Ended) -> Steps:
         config, client = self.config, self._client
         flavour = self._names[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
         lifetime_ns = config.lifetime.sample(draws)
@@ -101,10 +101,10 @@ class InstanceUsers:
             if self._sim.now + pause_ns >= until_ns:
                 break
             yield self._sim.timeout(pause_ns)
-            change, rival = self._drawn(draws), None
+            change, rival = self._draw_change(draws), None
             if config.overlap and draws.uniform() < config.overlap:
                 rival = yield from self._lead(self._change(change, name, disks, draws), draws)
-                other = self._drawn(draws)
+                other = self._draw_change(draws)
                 change = "reboot" if change in _STOPPING and other in _STOPPING else other
             yield from self._attempt(self._change(change, name, disks, draws))
             if rival is not None:
@@ -125,7 +125,7 @@ class InstanceUsers:
         with suppress(EcsError):  # It is already counted.
             yield from steps
 
-    def _checked(self, steps: Steps, name: str, field: str, value: str | None) -> Steps:
+    def _change_and_verify(self, steps: Steps, name: str, field: str, value: str | None) -> Steps:
         """Make a change and read it back, unless it races with another change of ``name``, or one has ever failed."""
         self._changing[name] = turn = self._changing.get(name, 0) + 1
         yield from steps
@@ -143,7 +143,7 @@ class InstanceUsers:
         yield self._sim.timeout(int(draws.uniform() * draws.uniform() * _RACE_NS))
         return rival
 
-    def _drawn(self, draws: Stream) -> str:
+    def _draw_change(self, draws: Stream) -> str:
         ends = tuple(accumulate(of for _, of in self._changes))
         change: str = self._changes[bisect_right(ends, draws.uniform() * ends[-1], hi=len(ends) - 1)][0]
         return change
@@ -163,16 +163,16 @@ class InstanceUsers:
                 yield from client.delete_snapshot(snapshot)
         elif change == "disk" and disks:
             disk = disks.pop(0)
-            yield from self._checked(client.detach(disk), disk, "instance", "")
+            yield from self._change_and_verify(client.detach(disk), disk, "instance", "")
             heir = next((other for other in self._disks if other != name), name)
             yield from self._attach(disk, heir, self._disks[heir])
         elif change == "restore_disk" and disks:
             disk = disks.pop(0)
-            yield from self._checked(client.detach(disk), disk, "instance", "")
+            yield from self._change_and_verify(client.detach(disk), disk, "instance", "")
             snapshot = yield from client.snapshot(disk)
-            yield from self._checked(client.delete_disk(disk), disk, "id", None)
+            yield from self._change_and_verify(client.delete_disk(disk), disk, "id", None)
             yield from self._attach((yield from client.create_disk(0, snapshot)), name, disks)
-            yield from self._checked(client.delete_snapshot(snapshot), snapshot, "id", None)
+            yield from self._change_and_verify(client.delete_snapshot(snapshot), snapshot, "id", None)
         elif change in ("disk", "restore_disk"):
             disk = self._free.pop(0) if self._free else (yield from client.create_disk(_GIB))
             yield from self._attach(disk, name, disks)
@@ -181,7 +181,7 @@ class InstanceUsers:
             try:
                 if change == "resize":
                     flavour = draws.choice(self._names)
-                    yield from self._checked(client.resize(name, flavour), name, "flavour", flavour)
+                    yield from self._change_and_verify(client.resize(name, flavour), name, "flavour", flavour)
             except EcsError:
                 # Not in a finally clause, which also runs when the generator is closed at the end of the run.
                 yield from client.change(name, "start")
@@ -190,7 +190,7 @@ class InstanceUsers:
 
     def _attach(self, disk: str, name: str, disks: list[str]) -> Steps:
         disks.append(disk)
-        yield from self._checked(self._client.attach(disk, name), disk, "instance", name)
+        yield from self._change_and_verify(self._client.attach(disk, name), disk, "instance", name)
 
 
 class InstanceTrace:
@@ -214,7 +214,7 @@ class InstanceTrace:
         self._arrivals: list[tuple[InstanceRequest, str]] = []
         for request in reading.requests:
             flavour = self._flavour_of(request)
-            if end_ns is not None and config.start + self._scaled(request.arrive_ns) >= end_ns:
+            if end_ns is not None and config.start + self._scale_time(request.arrive_ns) >= end_ns:
                 account.unkeep(request.rows, AFTER_THE_END)
             elif request.gpu_thousandths:
                 account.unkeep(request.rows, "it wants a GPU, which no flavour has")
@@ -232,7 +232,7 @@ class InstanceTrace:
             context, self.name, lambda: self._started == len(self._arrivals), lambda: self._started == self._ended
         )
 
-    def _scaled(self, time_ns: int) -> int:
+    def _scale_time(self, time_ns: int) -> int:
         return round(time_ns * self.config.time_scale)
 
     def _flavour_of(self, request: InstanceRequest) -> str:
@@ -247,24 +247,24 @@ class InstanceTrace:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         emit_account(self._sim, self.name, self._account)
-        start = awaiting(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
+        start = awaiting(self._sim, self.name, "ECS", lambda: self._schedule_arrival(0, self._sim.now))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
-    def _next(self, number: int, start_ns: int) -> None:
+    def _schedule_arrival(self, number: int, start_ns: int) -> None:
         """Schedule the next arrival; the event queue holds only one arrival at a time."""
         if number < len(self._arrivals):
-            arrive_ns = start_ns + self._scaled(self._arrivals[number][0].arrive_ns)
+            arrive_ns = start_ns + self._scale_time(self._arrivals[number][0].arrive_ns)
             self._sim.call_at(arrive_ns, self._arrive, number, start_ns)
 
     def _arrive(self, number: int, start_ns: int) -> None:
         self._started += 1
-        self._sim.process(self._live(*self._arrivals[number]))
-        self._next(number + 1, start_ns)
+        self._sim.process(self._run_lifecycle(*self._arrivals[number]))
+        self._schedule_arrival(number + 1, start_ns)
 
-    def _live(self, request: InstanceRequest, flavour: str) -> Steps:
-        config, until_ns = self.config, self._sim.now + self._scaled(request.lifetime_ns or 0)
+    def _run_lifecycle(self, request: InstanceRequest, flavour: str) -> Steps:
+        config, until_ns = self.config, self._sim.now + self._scale_time(request.lifetime_ns or 0)
         if request.demand:
-            settings: dict[str, Any] = {"demand": [(self._scaled(after), cores) for after, cores in request.demand]}
+            settings: dict[str, Any] = {"demand": [(self._scale_time(after), cores) for after, cores in request.demand]}
         else:
             settings = {"cores": round(request.millicores / MILLICORES * config.cores_busy, 3)}
         group = PlacementGroup(request.group, request.at_most_per_host) if request.at_most_per_host else None

@@ -37,9 +37,9 @@ class EcsTenant(Tenant):
         self._instances = [self.new_name() for _ in range(2)]
         # The hosts on which each instance was ever placed.
         self._hosts: dict[str, dict[str, None]] = {}
-        self.sim.facts.subscribe(InstancePlaced, self._placed)
+        self.sim.facts.subscribe(InstancePlaced, self._on_instance_placed)
 
-    def _placed(self, _: int, fact: InstancePlaced) -> None:
+    def _on_instance_placed(self, _: int, fact: InstancePlaced) -> None:
         self._hosts.setdefault(fact.instance, {})[fact.host] = None
 
     def when_ready(self, then: Callable[[], object]) -> None:
@@ -105,7 +105,7 @@ class EcsTenant(Tenant):
                 "detach a system disk": m.ChangeDisk(user, self._system_disk, "detach"),
                 "attach a disk to a second instance": m.ChangeDisk(user, self._system_disk, "attach", running),
             },
-            **self._too_large(),
+            **self._build_oversized_requests(),
         }
         for expected, messages in table.items():
             yield from (wrong(name, expected, self._request, message) for name, message in messages.items())
@@ -120,7 +120,7 @@ class EcsTenant(Tenant):
             undecided=(errors.INSTANCE_STATUS, errors.NO_HOST),
         )
 
-    def _too_large(self) -> dict[str, dict[str, object]]:
+    def _build_oversized_requests(self) -> dict[str, dict[str, object]]:
         """Return requests for VM flavours too large for the remaining quota or for any machine's memory."""
         config, found = self._cell.config, dict[str, dict[str, object]]()
         machine_bytes = max(kind.machine.memory for kind in self.context.datacenter.config.kinds)

@@ -23,8 +23,8 @@ from feitian_sim.services.ecs.placement import (
     Placed,
     PlacementGroup,
     Placer,
+    estimate_stranded,
     policy_from,
-    stranded,
 )
 from feitian_sim.services.ecs.placement.hosts import CPU, GPU, MEMORY
 from feitian_sim.workloads.context import LoadContext
@@ -96,7 +96,7 @@ class InstancePacking:
         self._placer.expect(needs)
         requests = iter(self._requests)
         if config.demand is not None:
-            requests = _endless(self._requests, self._draws, is_shuffled=config.order == "shuffled")
+            requests = _repeat_forever(self._requests, self._draws, is_shuffled=config.order == "shuffled")
         requested = tenths = 0
         for request in requests:
             need = need_of(request)
@@ -137,7 +137,7 @@ class InstancePacking:
         self._sim.emit(
             HostsPacked(
                 self.name, requested_percent, is_end, self.placed, self.rejected, len(hosts), self._used, self._peak_used,
-                capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *stranded(hosts),
+                capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *estimate_stranded(hosts),
             )
         )  # fmt: skip
 
@@ -151,7 +151,9 @@ def need_of(request: InstanceRequest) -> Need:
     return Need(request.millicores, request.memory_bytes, request.gpu_thousandths, request.gpu_models)
 
 
-def _endless(requests: Sequence[InstanceRequest], draws: Stream, *, is_shuffled: bool) -> Iterator[InstanceRequest]:
+def _repeat_forever(
+    requests: Sequence[InstanceRequest], draws: Stream, *, is_shuffled: bool
+) -> Iterator[InstanceRequest]:
     """Yield each request once, then keep sampling the same requests at random forever."""
     if is_shuffled:
         yield from (requests[place] for place in draws.child("order").permutation(len(requests)).tolist())

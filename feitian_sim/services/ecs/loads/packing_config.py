@@ -77,7 +77,7 @@ class PackingLoad(Load):
 
     @field_validator("policy")
     @classmethod
-    def _known_policy(cls, policy: str | dict[str, Any]) -> str | dict[str, Any]:
+    def _check_policy(cls, policy: str | dict[str, Any]) -> str | dict[str, Any]:
         if not is_reference(policy):
             policy_from(policy)
         return policy

@@ -9,23 +9,23 @@ import numpy as np
 from feitian_sim.kernel.measures.metric import Direction, Measured, Metric, Tables, ratio, rows
 
 
-def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
+def _sum_at_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
     """Return a function that sums ``column`` over the final facts of all packing loads.
 
     If ``of`` is given, the result is divided by the sum of that column.
     """
 
-    def measured(tables: Tables) -> Measured:
+    def measure(tables: Tables) -> Measured:
         ends = rows(tables.columns("ecs.packing"), is_end=True)
         if not ends:
             return None
         total = float(np.sum(ends[column]))
         return ratio(total, float(np.sum(ends[of]))) if of else total
 
-    return measured
+    return measure
 
 
-def _metric(
+def _build_metric(
     name: str, label: str, better: Direction, what: str, column: str, of: str = "", *, headline: bool = False
 ) -> Metric:
     """Build a packing metric: the total of ``column``, or its ratio to the column ``of`` if given."""
@@ -33,7 +33,7 @@ def _metric(
         f"ecs.packing_{name}",
         "ratio" if of else "",
         f"{what}, at the end of an instance-packing load (ecs.packing: {column}{' / ' if of else ''}{of}).",
-        _at_the_end(column, of),
+        _sum_at_end(column, of),
         label=f"{label} in packing",
         category="share" if of else "total",
         better=better,
@@ -42,9 +42,11 @@ def _metric(
 
 
 PACKING_METRICS: tuple[Metric, ...] = (
-    _metric("placed_count", "VMs placed", "higher", "Instances that found a host", "placed"),
-    _metric("rejected_count", "VMs rejected", "lower", "Instances for which no host had room", "rejected", headline=True),
-    _metric(
+    _build_metric("placed_count", "VMs placed", "higher", "Instances that found a host", "placed"),
+    _build_metric(
+        "rejected_count", "VMs rejected", "lower", "Instances for which no host had room", "rejected", headline=True
+    ),
+    _build_metric(
         "used_hosts_count",
         "peak hosts used",
         "lower",
@@ -52,7 +54,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "peak_used_hosts",
         headline=True,
     ),
-    _metric(
+    _build_metric(
         "cpu_ratio",
         "vCPUs allocated",
         "higher",
@@ -61,7 +63,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "millicores",
         headline=True,
     ),
-    _metric(
+    _build_metric(
         "memory_ratio",
         "memory allocated",
         "higher",
@@ -69,7 +71,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "sold_memory_bytes",
         "memory_bytes",
     ),
-    _metric(
+    _build_metric(
         "gpu_ratio",
         "GPUs allocated",
         "higher",
@@ -78,7 +80,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "gpu_thousandths",
         headline=True,
     ),
-    _metric(
+    _build_metric(
         "stranded_cpu_ratio",
         "vCPUs stranded",
         "lower",
@@ -86,7 +88,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "stranded_millicores",
         "millicores",
     ),
-    _metric(
+    _build_metric(
         "stranded_gpu_ratio",
         "GPUs stranded",
         "lower",

@@ -89,9 +89,9 @@ class HostRegistry:
 
     # Liveness
 
-    def hello(self, hello: HelloHost, now_ns: int) -> Host:
+    def register(self, hello: HelloHost, now_ns: int) -> Host:
         """Register a host, which starts a new session."""
-        host = self._host(hello.machine)
+        host = self._get_or_add_host(hello.machine)
         self._sessions += 1
         host.session = self._sessions
         host.is_alive = hello.millicores > 0
@@ -102,7 +102,7 @@ class HostRegistry:
         self._open(host)
         return host
 
-    def _host(self, name: str) -> Host:
+    def _get_or_add_host(self, name: str) -> Host:
         host = self.hosts.get(name)
         if host is None:
             host = self.hosts[name] = Host(name)
@@ -131,12 +131,12 @@ class HostRegistry:
         """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
         self._detector.elide(self._machines[name], elided)
 
-    def silent(self, now_ns: int) -> list[Host]:
+    def expire_silent_hosts(self, now_ns: int) -> list[Host]:
         """Mark the hosts whose heartbeats have timed out as dead, and return the newly dead hosts."""
         hosts = [self.hosts.get(self._names[number]) for number in self._detector.silent(now_ns)]
-        return [host for host in hosts if host is not None and self.died(host)]
+        return [host for host in hosts if host is not None and self.mark_dead(host)]
 
-    def died(self, host: Host) -> bool:
+    def mark_dead(self, host: Host) -> bool:
         """Mark a host dead. Return True if it was alive until now or still has VMs allocated on it."""
         was_alive, host.is_alive = host.is_alive, False
         self._open(host)
@@ -148,7 +148,7 @@ class HostRegistry:
 
     def vacate(self, name: str, is_vacated: bool) -> Host:
         """Close a host to new instances, or reopen it."""
-        host = self._host(name)
+        host = self._get_or_add_host(name)
         host.is_vacated = is_vacated
         self._open(host)
         return host
@@ -191,7 +191,7 @@ class HostRegistry:
 
     def restore(self, instance: Instance, name: str) -> None:
         """Restore the allocation of an instance that is known to be on the host ``name``."""
-        host = self._host(name)
+        host = self._get_or_add_host(name)
         group = group_of(instance)
         placed = Placed(self._row(host.name), Taken(need_of(instance)), group.name if group is not None else "")
         self._placer.restore(placed)

@@ -81,9 +81,9 @@ class InstanceRequests:
         there = self._used.get(user, (0, 0))
         self._used[user] = there[0] + instances, there[1] + cores
 
-    def unfinished(self) -> Iterator[tuple[str, str]]:
+    def list_unfinished(self) -> Iterator[tuple[str, str]]:
         """For checkers: work in progress, and quota counts that disagree with the records; each with its hosts."""
-        yield from (*self._controller.unfinished(), *self._disks.unfinished())
+        yield from (*self._controller.list_unfinished(), *self._disks.list_unfinished())
         for user, used in self._used.items():
             cores = [it.cores for it in self._controller.instances.values() if it.user == user and it.goal != "deleted"]
             if used != (len(cores), sum(cores)):
@@ -96,14 +96,14 @@ class InstanceRequests:
             has = f"{user} has {instances} instances with {cores} virtual processors"
             raise EcsError(errors.QUOTA, f"{has}; at most {quota.instances} with {quota.cores} are allowed")
 
-    def _flavour(self, name: str) -> FlavourConfig:
+    def _get_flavour(self, name: str) -> FlavourConfig:
         flavour = self._config.flavours.get(name)
         if flavour is None:
             known = ", ".join(self._config.flavours)
             raise EcsError(errors.NO_FLAVOUR, f"there is no flavour {name}; there are {known}")
         return flavour
 
-    def _instance(self, user: str, name: str) -> Instance:
+    def _get_instance(self, user: str, name: str) -> Instance:
         instance = self._controller.instances.get(name)
         if instance is None or instance.user != user or instance.goal == "deleted":
             raise EcsError(errors.NO_INSTANCE, f"{user} has no instance {name}")
@@ -119,13 +119,13 @@ class InstanceRequests:
             call.reply(m.Created(name))
             return
         check_unused(existing)
-        flavour = self._flavour(requested.flavour)
+        flavour = self._get_flavour(requested.flavour)
         self._check_quota(requested.user, 1, flavour.cores)
         if requested.program not in self._programs():
             raise EcsError(
                 errors.PARAMETER, f"there is no program {requested.program}; there are {', '.join(self._programs())}"
             )
-        new, attached = self._new_disks(requested, name)
+        new, attached = self._build_disks(requested, name)
         instance = Instance(
             id=name,
             user=requested.user,
@@ -145,31 +145,33 @@ class InstanceRequests:
         )
         self._count(requested.user, 1, flavour.cores)
 
-    def _new_disks(self, requested: m.RunInstance, name: str) -> tuple[tuple[Disk, ...], tuple[tuple[str, str], ...]]:
+    def _build_disks(self, requested: m.RunInstance, name: str) -> tuple[tuple[Disk, ...], tuple[tuple[str, str], ...]]:
         """Return the disk records of a new instance, and its (device, disk id) pairs."""
         config, disks = self._config, self._disks
         stem = name.removeprefix("i-")
         if requested.snapshot:
-            system = disks.made(f"d-{stem}", requested.user, 0, requested.snapshot)
+            system = disks.build_disk(f"d-{stem}", requested.user, 0, requested.snapshot)
         else:
             if requested.image not in config.images:
                 known = ", ".join(config.images)
                 raise EcsError(errors.NO_IMAGE, f"there is no image {requested.image}; there are {known}")
-            system = disks.made(f"d-{stem}", requested.user, config.system_disk, "")
+            system = disks.build_disk(f"d-{stem}", requested.user, config.system_disk, "")
             system = replace(system, layers=(image_path(requested.image),))
         found = [replace(system, instance=name, is_system=True)]
         for number, (size_bytes, snapshot) in enumerate(requested.disks, 1):
-            found.append(replace(disks.made(f"d-{stem}-{number}", requested.user, size_bytes, snapshot), instance=name))
+            found.append(
+                replace(disks.build_disk(f"d-{stem}-{number}", requested.user, size_bytes, snapshot), instance=name)
+            )
         if len(dict.fromkeys(requested.existing)) < len(requested.existing):
             raise EcsError(errors.PARAMETER, "a disk is named twice")
-        found += [replace(disks.attachable(requested.user, disk), instance=name) for disk in requested.existing]
+        found += [replace(disks.get_attachable(requested.user, disk), instance=name) for disk in requested.existing]
         if len(found) > 1 + len(DATA_DEVICES):
             raise EcsError(errors.PARAMETER, f"an instance has at most {len(DATA_DEVICES)} data disks")
         return tuple(found), tuple(zip((SYSTEM_DEVICE, *DATA_DEVICES), [disk.id for disk in found], strict=False))
 
     def _change(self, call: Execution) -> None:
         requested: m.ChangeInstance = call.message
-        instance, controller = self._instance(requested.user, requested.instance), self._controller
+        instance, controller = self._get_instance(requested.user, requested.instance), self._controller
         state = controller.state_of(instance)
         if requested.change == "reboot":
             if state != "running":
@@ -187,7 +189,7 @@ class InstanceRequests:
 
     def _resize(self, call: Execution) -> None:
         requested: m.ResizeInstance = call.message
-        instance, flavour = self._instance(requested.user, requested.instance), self._flavour(requested.flavour)
+        instance, flavour = self._get_instance(requested.user, requested.instance), self._get_flavour(requested.flavour)
         state = self._controller.state_of(instance)
         if state != "stopped":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only a stopped instance can be resized")
@@ -198,17 +200,17 @@ class InstanceRequests:
 
     def _migrate(self, call: Execution) -> None:
         requested: m.MigrateInstance = call.message
-        instance = self._instance(requested.user, requested.instance)
+        instance = self._get_instance(requested.user, requested.instance)
         if requested.host and requested.host not in self._controller.registry.hosts:
             raise EcsError(errors.NO_HOST, f"there is no host {requested.host}")
 
-        def over(error: str) -> None:
+        def on_migration_ended(error: str) -> None:
             if error:
                 call.reply(m.Rejected(errors.INSTANCE_STATUS, error))
             else:
                 call.reply(m.Migrated(target))
 
-        target = self._controller.migrate(instance, requested.host, over)
+        target = self._controller.migrate(instance, requested.host, on_migration_ended)
 
     # States
 

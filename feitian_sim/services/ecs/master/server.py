@@ -90,17 +90,17 @@ class EcsMaster(ElectedServer[Term]):
         super().__init__(process, parts.election, "not the elected master of ECS")
         self._sim = sim
         self._parts = parts
-        process.daemon.export("ecs.instances_waiting_count", self._instances_waiting)
+        process.daemon.export("ecs.instances_waiting_count", self._count_waiting_instances)
         for message_class, need in NEEDS.items():
             self.serve(message_class, _serve, need)
         self.serve(m.VacateHost, partial(_vacate, DrainOrder(HOST_ROLE)), OPERATE)
-        self.serve(m.HelloHost, _hello, BE_HOST)
+        self.serve(m.HelloHost, _on_hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
         self.serve(m.InstanceBooted, lambda term, call: term.controller.on_instance_booted(call), BE_HOST)
         self.serve(m.InstanceEnded, lambda term, call: term.controller.on_instance_ended(call), BE_HOST)
         self.serve(m.SwitchHost, lambda term, call: term.controller.switch(call), BE_HOST)
 
-    def _instances_waiting(self) -> float:
+    def _count_waiting_instances(self) -> float:
         return math.nan if self.term is None else self.term.controller.waiting
 
     def elected(self) -> None:
@@ -184,8 +184,8 @@ def _throttle(call: IncomingCall) -> None:
     call.reply(m.Rejected(THROTTLING, "the master is overloaded"))
 
 
-def _hello(term: Term, call: IncomingCall) -> None:
-    host = term.controller.registry.hello(call.message, term.controller.now_ns)
+def _on_hello(term: Term, call: IncomingCall) -> None:
+    host = term.controller.registry.register(call.message, term.controller.now_ns)
     superseded = term.controller.find_superseded(call.message)
     # Reply before the first command of this session.
     call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns, superseded))

@@ -14,7 +14,7 @@ from feitian_sim import kernel
 from feitian_sim.services.ecs.placement.best_fit import BestFit
 from feitian_sim.services.ecs.placement.dot_product import DotProduct
 from feitian_sim.services.ecs.placement.first_fit import FirstFit
-from feitian_sim.services.ecs.placement.fragmentation import FragmentationGradientDescent, stranded
+from feitian_sim.services.ecs.placement.fragmentation import FragmentationGradientDescent, estimate_stranded
 from feitian_sim.services.ecs.placement.groups import PlacementGroup
 from feitian_sim.services.ecs.placement.hosts import Capacity, HostTable, Taken
 from feitian_sim.services.ecs.placement.needs import Need
@@ -33,8 +33,8 @@ __all__ = [
     "PlacementGroup",
     "Placer",
     "Taken",
+    "estimate_stranded",
     "policy_from",
-    "stranded",
 ]
 
 POLICIES: Mapping[str, type[HostPolicy]] = MappingProxyType(

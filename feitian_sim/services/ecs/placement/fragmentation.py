@@ -50,16 +50,16 @@ class FragmentationGradientDescent(HostPolicy):
             return lowest(hosts, np.zeros(len(hosts)), allowed)
 
         def score(some: Integers) -> Floats:
-            growth = self._growth(hosts, need, some).min(axis=0)
+            growth = self._estimate_growth(hosts, need, some).min(axis=0)
             return -points(1 / (1 + portable_math.exps(np.clip(growth, -_SURE, _SURE))))
 
         return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
     def gpu(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """Return the host's GPU on which a fractional request would increase fragmentation least."""
-        return int(self._growth(hosts, need, np.array([host]))[:, 0].argmin())
+        return int(self._estimate_growth(hosts, need, np.array([host]))[:, 0].argmin())
 
-    def _growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:
+    def _estimate_growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:
         """Return how much the placement would increase fragmentation, in GPUs, on each of the hosts ``some``.
 
         All these hosts have room for the instance. The result has a row for each GPU on which a fractional request may be
@@ -67,10 +67,10 @@ class FragmentationGradientDescent(HostPolicy):
         """
         usual = hosts.expected.most_frequent(self.coverage)
         parts = [some[at : at + _AT_ONCE] for at in range(0, len(some), _AT_ONCE)]
-        return np.concatenate([_growth_of_few(hosts, need, part, usual) for part in parts], axis=1)
+        return np.concatenate([_estimate_batch_growth(hosts, need, part, usual) for part in parts], axis=1)
 
 
-def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: FrequentNeeds) -> Floats:
+def _estimate_batch_growth(hosts: HostTable, need: Need, some: Integers, usual: FrequentNeeds) -> Floats:
     free, gpus = hosts.free[:, some], hosts.gpu_devices[:, some]
     if 0 < need.gpu_thousandths < WHOLE_GPU:
         has_room = gpus >= need.gpu_thousandths
@@ -84,11 +84,13 @@ def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: Frequent
     left = free - np.array([need.millicores, need.memory_bytes, need.gpu_thousandths])[:, None]
     # The first case is the state before the placement.
     free = np.stack([free] + [left] * then.shape[1], axis=1)
-    useless = _useless_gpus(hosts, some, free, np.concatenate([gpus[:, None], then], axis=1), usual)
+    useless = _sum_unusable_gpus(hosts, some, free, np.concatenate([gpus[:, None], then], axis=1), usual)
     return np.where(has_room, (useless[1:] - useless[0]) / (usual.requests * WHOLE_GPU), np.inf)
 
 
-def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, gpus: Integers, usual: FrequentNeeds) -> Integers:
+def _sum_unusable_gpus(
+    hosts: HostTable, some: Integers, free: Integers, gpus: Integers, usual: FrequentNeeds
+) -> Integers:
     """Return the free but unusable GPU thousandths on the hosts ``some``, summed over the typical requests.
 
     ``free`` and ``gpus`` are as in the host table, but with several alternative states for each host. Their axes are
@@ -106,7 +108,7 @@ def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, gpus: Intege
     return useless
 
 
-def stranded(hosts: HostTable) -> tuple[int, int]:
+def estimate_stranded(hosts: HostTable) -> tuple[int, int]:
     """Expected millicores and thousandths of GPUs that are free but unusable by the next instance.
 
     The next instance is drawn from the typical requests.
@@ -118,5 +120,7 @@ def stranded(hosts: HostTable) -> tuple[int, int]:
     gpus = 0
     for at in range(0, len(hosts) if hosts.free[GPU].any() else 0, _AT_ONCE):
         some = np.arange(at, min(at + _AT_ONCE, len(hosts)))
-        gpus += int(_useless_gpus(hosts, some, hosts.free[:, None, some], hosts.gpu_devices[:, None, some], usual).sum())
+        gpus += int(
+            _sum_unusable_gpus(hosts, some, hosts.free[:, None, some], hosts.gpu_devices[:, None, some], usual).sum()
+        )
     return cores // usual.requests, gpus // usual.requests

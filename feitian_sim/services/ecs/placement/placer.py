@@ -8,7 +8,7 @@ from feitian_sim.kernel import Stream, record
 from feitian_sim.services.ecs.placement.groups import GroupCounts, PlacementGroup
 from feitian_sim.services.ecs.placement.hosts import WHOLE_GPU, HostTable, Taken
 from feitian_sim.services.ecs.placement.needs import Need
-from feitian_sim.services.ecs.placement.policy import HostPolicy, chosen
+from feitian_sim.services.ecs.placement.policy import HostPolicy, choose_host
 
 
 @record
@@ -58,7 +58,7 @@ class Placer:
             allowed[leaving] = False
         if group is not None:
             self.groups.narrow(group, allowed, leaving)
-        host = chosen(self.policy, hosts, need, allowed, uniform)
+        host = choose_host(self.policy, hosts, need, allowed, uniform)
         if host < 0:
             return None
         shares_gpu = 0 < need.gpu_thousandths < WHOLE_GPU

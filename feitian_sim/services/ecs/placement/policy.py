@@ -78,7 +78,7 @@ def lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
     return int(tied[np.argmin(hosts.rank[tied])])
 
 
-def chosen(policy: HostPolicy, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
+def choose_host(policy: HostPolicy, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
     """Call ``policy.choose`` and return its host. Raises ScenarioError if that host is not allowed."""
     host = policy.choose(hosts, need, allowed, uniform)
     if host != -1 and not (0 <= host < len(allowed) and allowed[host]):

@@ -43,7 +43,7 @@ class OdpsTenant(Tenant):
         request = m.RunStatement(self.new_name(), self.name, project or self._project, text)
         return (client or self._client).execute(request)
 
-    def _without_rows(self, project: str) -> Table:
+    def _build_table_without_rows(self, project: str) -> Table:
         name = f"{self._table}_unknown"
         return Table(f"{project}.{name}", project, name, (("n", "BIGINT"),), has_rows=False)
 
@@ -51,7 +51,7 @@ class OdpsTenant(Tenant):
         """See :class:`Tenant`."""
         yield from self._run(f"CREATE TABLE IF NOT EXISTS {self._table} (t STRING) PARTITIONED BY (p STRING)")
         self._query = (yield from self._run(f"ALTER TABLE {self._table} ADD IF NOT EXISTS PARTITION (p='1')")).query
-        yield from self._client.upload(self._without_rows(self._project), ())
+        yield from self._client.upload(self._build_table_without_rows(self._project), ())
         return str((["p=1"], ["t", "p", ""], "0 rows"))
 
     def read(self) -> Generator[Any, Any, str]:
@@ -67,7 +67,7 @@ class OdpsTenant(Tenant):
         """See :class:`Tenant`."""
         table, run, request = self._table, self._run, self._client.query
         drop, insert = f"DROP TABLE {table}", f"INSERT INTO TABLE {table} PARTITION (p='2')"
-        elsewhere = m.UploadTable("missing", self._without_rows("missing"), ())
+        elsewhere = m.UploadTable("missing", self._build_table_without_rows("missing"), ())
         foreign = m.PollQuery(self.name, "other", self._query)
         yield from (
             wrong("run two statements at once", errors.PARSE, run, f"{drop}; {drop}"),

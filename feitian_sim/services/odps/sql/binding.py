@@ -19,8 +19,8 @@ from sqlglot.optimizer.scope import traverse_scope
 from sqlglot.schema import MappingSchema
 
 from feitian_sim.services.odps.sql.dialect import MaxCompute
-from feitian_sim.services.odps.sql.errors import NO_TABLE, rejection_reason, suggestion
-from feitian_sim.services.odps.sql.functions import RANDOM, for_engine
+from feitian_sim.services.odps.sql.errors import NO_TABLE, rejection_reason, suggest_name
+from feitian_sim.services.odps.sql.functions import RANDOM, rewrite_for_engine
 from feitian_sim.services.odps.sql.rows import column
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         if (group := select.args.get("group")) and group.find(exp.Tuple):
             group.set("expressions", [member for item in group.expressions for member in _members(item)])
         _write_out_semi_joins(select)
-    schema = _schema(query, catalogue)
+    schema = _build_schema(query, catalogue)
     _check_join_columns(query, schema)
     try:
         bound = qualify(
@@ -55,7 +55,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
         name = str(error).rpartition(" ")[2]
         nodes = (node for node in written.find_all(exp.Identifier, exp.Literal) if node.name.lower() == name)
         aliases = {relation.alias_or_name.lower() for relation in written.find_all(exp.Table, exp.Subquery)} - {name}
-        raise rejection_reason(f"{error}{suggestion(name, aliases)}", next(nodes, None)) from None
+        raise rejection_reason(f"{error}{suggest_name(name, aliases)}", next(nodes, None)) from None
     _make_aliases_unique(bound)
     for select in bound.find_all(exp.Select):
         _name_outputs(select)
@@ -63,7 +63,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     bound = annotate_types(bound, schema=schema, dialect=MaxCompute)
     for group in list(bound.find_all(exp.Group)):
         _write_out_sets(group)
-    bound = for_engine(bound)
+    bound = rewrite_for_engine(bound)
     for limited in list(bound.find_all(exp.Query)):
         _break_ties(limited, root=limited is bound)
     for select in bound.find_all(exp.Select):
@@ -97,7 +97,7 @@ def _read_hints(select: exp.Select) -> None:
     names = tuple(table.name.lower() for call in hint.expressions for table in call.expressions)
     for name in names:
         if name not in known:
-            raise rejection_reason(f"the hint names no table or alias {name}{suggestion(name, known)}", select)
+            raise rejection_reason(f"the hint names no table or alias {name}{suggest_name(name, known)}", select)
     select.meta["mapjoin"] = names
     select.set("hint", None)
 
@@ -133,10 +133,10 @@ def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
             known |= {alias.alias.lower() for alias in query.find_all(exp.Alias)}
             known |= {c.name.lower() for alias in query.find_all(exp.TableAlias) for c in alias.columns}
             if name.name.lower() not in known:
-                raise rejection_reason(f"no column {name.name} to join by{suggestion(name.name, known)}", name)
+                raise rejection_reason(f"no column {name.name} to join by{suggest_name(name.name, known)}", name)
 
 
-def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
+def _build_schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
     """Return the schema of the query's tables. A table of another project gets the name "project.table"."""
     defined = {cte.alias.lower() for cte in query.find_all(exp.CTE)}
     columns: dict[str, object] = {}
@@ -146,7 +146,9 @@ def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
         if found is None and name in defined:
             continue
         if found is None:
-            raise rejection_reason(f"no table {name}{suggestion(name, {*catalogue.names(), *defined})}", table, NO_TABLE)
+            raise rejection_reason(
+                f"no table {name}{suggest_name(name, {*catalogue.names(), *defined})}", table, NO_TABLE
+            )
         if table.db:
             table.set("alias", table.args.get("alias") or exp.TableAlias(this=exp.to_identifier(table.name)))
             table.set("this", exp.to_identifier(name, quoted=True))
@@ -171,11 +173,11 @@ def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
         for found in scope.columns:
             if found.table:
                 if found.table not in reach:
-                    raise rejection_reason(f"no table or alias {found.table}{suggestion(found.table, reach)}", found)
+                    raise rejection_reason(f"no table or alias {found.table}{suggest_name(found.table, reach)}", found)
                 there = reach[found.table]
                 if there and found.name not in there:
                     raise rejection_reason(
-                        f"no column {found.name} in {found.table}{suggestion(found.name, there)}", found
+                        f"no column {found.name} in {found.table}{suggest_name(found.name, there)}", found
                     )
             elif found.name not in outputs or not found.find_ancestor(exp.Order, exp.Having, exp.Qualify):
                 names = [name for there in reach.values() for name in there]
@@ -183,7 +185,7 @@ def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
                     places = " and ".join(sorted(t for t, there in reach.items() if found.name in there))
                     raise rejection_reason(f"column {found.name} is ambiguous: it is in {places}", found)
                 tables = ", ".join(reach) or "a query without FROM"
-                raise rejection_reason(f"no column {found.name} in {tables}{suggestion(found.name, names)}", found)
+                raise rejection_reason(f"no column {found.name} in {tables}{suggest_name(found.name, names)}", found)
 
 
 def _columns_of(source: Any, schema: MappingSchema) -> list[str]:

@@ -29,12 +29,12 @@ def conjuncts(condition: Expr | None) -> list[Expr]:
         case exp.And() as both:
             return [*conjuncts(both.this), *conjuncts(both.expression)]
         case exp.Or() as either:
-            return _common(either)
+            return _factor_or(either)
         case other:
             return [other]
 
 
-def _common(either: exp.Or) -> list[Expr]:
+def _factor_or(either: exp.Or) -> list[Expr]:
     """Return the conjuncts of an OR after factoring: (a AND b) OR (a AND c) becomes a AND (b OR c)."""
     branches = [conjuncts(branch) for branch in either.flatten()]
     common = [part for part in branches[0] if all(part in branch for branch in branches[1:])]

@@ -30,16 +30,16 @@ from feitian_sim.services.odps.sql.estimates import (
     NOTHING,
     OUTER_KEYS,
     UNKNOWN_ROWS,
-    contained_share,
-    known_statistics,
-    matched_share,
-    null_rejecting,
+    derive_statistics,
+    estimate_containment,
+    estimate_match_share,
+    find_null_rejecting,
     residual_conditions,
     union_statistics,
     width_bytes,
     with_width,
 )
-from feitian_sim.services.odps.sql.grouping import aggregates_in, distinct, grouped, windowed
+from feitian_sim.services.odps.sql.grouping import aggregates_in, plan_distinct, plan_group_by, plan_windows
 from feitian_sim.services.odps.sql.joins import (
     ALL_PAIRS,
     Joiner,
@@ -51,7 +51,7 @@ from feitian_sim.services.odps.sql.joins import (
 from feitian_sim.services.odps.sql.operators import Operator, RowCount
 from feitian_sim.services.odps.sql.pushdown import prune_through_joins, simplify_outer_joins
 from feitian_sim.services.odps.sql.rows import SINGLE, UNKNOWN, PartitionScan, Rows, column, identifier
-from feitian_sim.services.odps.sql.skew import aggregated, normalised
+from feitian_sim.services.odps.sql.skew import aggregate_classes, normalize
 from feitian_sim.services.odps.sql.stage_writer import Form, StageWriter, charge_select
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
 
@@ -103,7 +103,7 @@ def drafts_of(query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *,
     except Unplanned:
         cutter = _Cutter(catalogue, broadcast_bytes, hinted)
         cutter.gather(query)
-    return _used(cutter.writer.drafts)
+    return _drop_unused(cutter.writer.drafts)
 
 
 class _Cutter:
@@ -118,19 +118,19 @@ class _Cutter:
     def answer(self, query: exp.Query) -> None:
         """Plan the stages of a top-level query; the last stage produces its result."""
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
-        rows, form = self._parts(query)
+        rows, form = self._plan_body(query)
         if (form.order and not query.meta.get("sort_locally")) or form.limit is not None:
-            rows = self._first(rows, form, list(outputs))
+            rows = self._gather_first_rows(rows, form, list(outputs))
         rows = charge_select(rows, outputs, form)
         self.writer.end(
-            self.writer.written(rows, outputs, form), rows, outputs, min(rows.count, form.limit or rows.count)
+            self.writer.build_select(rows, outputs, form), rows, outputs, min(rows.count, form.limit or rows.count)
         )
 
     def gather(self, query: exp.Query) -> None:
         """Plan stages that scan the tables, and a final stage that runs the whole query on a single worker."""
-        whole, inputs = self._whole(query, single=True)
+        whole, inputs = self._rewrite_undivided(query, single=True)
         self.writer.end(
-            whole, Rows(None, inputs, {}, SINGLE, UNKNOWN_ROWS, operators=_undivided_work(inputs)), {}, UNKNOWN_ROWS
+            whole, Rows(None, inputs, {}, SINGLE, UNKNOWN_ROWS, operators=_list_undivided_work(inputs)), {}, UNKNOWN_ROWS
         )
 
     def query(self, query: exp.Query) -> Rows:
@@ -138,25 +138,25 @@ class _Cutter:
         before, written = dict(self._common), len(self.writer.drafts)
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
         try:
-            rows, form = self._parts(query)
+            rows, form = self._plan_body(query)
         except Unplanned:
             self._common = before
             del self.writer.drafts[written:]
-            whole, inputs = self._whole(query, single=True)
+            whole, inputs = self._rewrite_undivided(query, single=True)
             return self.writer.relation(whole, outputs, inputs, SINGLE, UNKNOWN_ROWS).with_operators(
-                *_undivided_work(inputs)
+                *_list_undivided_work(inputs)
             )
         if form.limit is not None:
-            rows = self.writer.nested(self._first(rows, form, list(outputs)), outputs, form)
+            rows = self.writer.nest(self._gather_first_rows(rows, form, list(outputs)), outputs, form)
             rows = replace(rows, count=min(rows.count, form.limit))
         elif form.order and query.meta.get("sort_locally"):
-            rows = self.writer.nested(rows, outputs, form)
+            rows = self.writer.nest(rows, outputs, form)
         elif form.order and query.meta.get("is_inserted"):
-            rows = self.writer.nested(self._first(rows, form, list(outputs)), outputs, form)
+            rows = self.writer.nest(self._gather_first_rows(rows, form, list(outputs)), outputs, form)
         self._common = before
         return replace(rows, places={output: rows.places[output] for output in outputs})
 
-    def _first(self, rows: Rows, form: Form, outputs: list[Expr]) -> Rows:
+    def _gather_first_rows(self, rows: Rows, form: Form, outputs: list[Expr]) -> Rows:
         """Gather the rows on one task instance; with a LIMIT, each sender passes on only its top rows."""
         if rows.spread.single:
             return rows
@@ -166,7 +166,7 @@ class _Cutter:
         first = replace(form, limit=form.limit + (form.offset or 0), offset=None)
         return self.writer.cut(rows, later, single=True, form=first, count=min(rows.count, first.limit or 0))
 
-    def _parts(self, query: exp.Query) -> tuple[Rows, Form]:
+    def _plan_body(self, query: exp.Query) -> tuple[Rows, Form]:
         """Plan a query up to its ORDER BY and LIMIT; return the rows, and those two clauses as a ``Form``."""
         if with_ := query.args.get("with_"):
             self._plan_common(query, with_)
@@ -191,7 +191,7 @@ class _Cutter:
                     rows = self.writer.cut(rows, list(rows.places), exchange="one-to-one")
                 self._common[common.alias] = rows
 
-    def _whole(self, query: exp.Query, *, single: bool) -> tuple[exp.Query, Inputs]:
+    def _rewrite_undivided(self, query: exp.Query, *, single: bool) -> tuple[exp.Query, Inputs]:
         """Rewrite a query to run undivided over all rows of its tables; return the query and its inputs.
 
         The rows are gathered on one task instance if ``single``, and otherwise broadcast to every task instance.
@@ -207,9 +207,9 @@ class _Cutter:
             alias = table.alias_or_name
             used: list[Expr] = list(dict.fromkeys(c for c in query.find_all(exp.Column) if c.table == alias))
             common = self._common.get(table.name)
-            rows = self._renamed(common, alias) if common else self._table(table.name, alias)
+            rows = self._qualify_columns(common, alias) if common else self._plan_scan(table.name, alias)
             rows = self.writer.cut(rows, used, exchange="shuffle" if single else "broadcast", single=single)
-            read = self.writer.written(rows, {c: c.name for c in used})
+            read = self.writer.build_select(rows, {c: c.name for c in used})
             made = exp.Subquery(this=read, alias=exp.TableAlias(this=identifier(alias)))
             made.set("joins", table.args.get("joins"))
             table.replace(made)
@@ -221,10 +221,10 @@ class _Cutter:
     def _select(self, select: exp.Select, order: Sequence[Expr]) -> Rows:
         if any(value and part not in PARTS for part, value in select.args.items()):
             raise Unplanned
-        outputs: dict[Expr, Expr] = {column(s.alias_or_name): _bare(s.unalias()) for s in select.selects}
+        outputs: dict[Expr, Expr] = {column(s.alias_or_name): _strip_parentheses(s.unalias()) for s in select.selects}
         keys = select.args["group"].expressions if select.args.get("group") else []
         having, qualify = (conjuncts(_condition(select, part)) for part in ("having", "qualify"))
-        distribute = [_bare(key) for key in select.meta.get("distribute", ())]
+        distribute = [_strip_parentheses(key) for key in select.meta.get("distribute", ())]
         upper = [*outputs.values(), *order, *having, *qualify, *distribute]
         rows = self._from(select, [*keys, *upper])
         aggregates = aggregates_in(upper)
@@ -232,30 +232,30 @@ class _Cutter:
         if any(has_query(e) for e in (*keys, *aggregates, *windows, *order, *distribute)):
             raise Unplanned
         if aggregates or keys:
-            rows = grouped(self.writer, rows, keys, aggregates)
-        rows = self._filtered(rows, having, upper)
-        rows = windowed(self.writer, rows, upper)
-        rows = self._filtered(rows, qualify, upper)
+            rows = plan_group_by(self.writer, rows, keys, aggregates)
+        rows = self._apply_filters(rows, having, upper)
+        rows = plan_windows(self.writer, rows, upper)
+        rows = self._apply_filters(rows, qualify, upper)
         stay = False
         for name, output in outputs.items():
-            rows, outputs[name] = self._embedded(rows, output, [*outputs.values(), *order, *distribute], stay=stay)
+            rows, outputs[name] = self._plan_subqueries(rows, output, [*outputs.values(), *order, *distribute], stay=stay)
             stay = stay or has_query(output)
-        derived = known_statistics(outputs.values(), rows.statistics)
+        derived = derive_statistics(outputs.values(), rows.statistics)
         known = {name: derived[output] for name, output in outputs.items() if output in derived}
         places = {name: rows.place(output) for name, output in outputs.items()}
         rows = replace(rows, places=rows.places | places, statistics=rows.statistics | known)
         if select.args.get("distinct"):
-            rows = distinct(self.writer, rows, list(outputs))
+            rows = plan_distinct(self.writer, rows, list(outputs))
             # Its ORDER BY may refer to a result column by the expression that defines it.
             rows = replace(rows, places={output: rows.places[name] for name, output in outputs.items()} | rows.places)
         if distribute and not rows.is_constant:
             rows = self.writer.cut(rows, [*outputs, *order], by=distribute)
         return rows
 
-    def _filtered(self, rows: Rows, conditions: Sequence[Expr], later: Sequence[Expr]) -> Rows:
+    def _apply_filters(self, rows: Rows, conditions: Sequence[Expr], later: Sequence[Expr]) -> Rows:
         """Apply filter conditions to the rows, planning any subqueries that they contain."""
         for number, condition in enumerate(conditions):
-            rows, ready = self._embedded(rows, condition, [*conditions[number:], *later], is_filter=True)
+            rows, ready = self._plan_subqueries(rows, condition, [*conditions[number:], *later], is_filter=True)
             rows = rows.where([ready])
         return rows
 
@@ -266,7 +266,7 @@ class _Cutter:
         where = conjuncts(_condition(select, "where"))
         start = select.args.get("from_")
         if start is None:
-            return self._filtered(Rows(None, (), {}, SINGLE, 1), where, later)
+            return self._apply_filters(Rows(None, (), {}, SINGLE, 1), where, later)
         joins = [j for j in select.args.get("joins") or [] if not isinstance(j.this, exp.Lateral)]
         views = [j for j in select.args.get("joins") or [] if isinstance(j.this, exp.Lateral)]
         items = {item.alias_or_name: item for item in (start.this, *(join.this for join in joins))}
@@ -286,7 +286,7 @@ class _Cutter:
         for alias, item in items.items():
             own = [c for c in early if tables_of(c) == (alias,)]
             early = [c for c in early if c not in own]
-            sources[alias] = self._source(item, alias, own, everything)
+            sources[alias] = self._plan_source(item, alias, own, everything)
             required = ons.get(alias, []) if kinds.get(alias) in ("INNER", "LEFT") else []
             sources[alias] = prune_through_joins(sources[alias], [*early, *required], filters)
         order = join_order(sources, early, self._joiner.hinted) if reordered else list(items)
@@ -298,14 +298,14 @@ class _Cutter:
             on, kind = ons.get(alias, []), kinds.get(alias, "INNER")
             if kind == "INNER":
                 on, ready = [*on, *ready], []
-            rows = self._joiner.joined(rows, sources[alias], kind, on, [*still, *ready])
+            rows = self._joiner.plan_join(rows, sources[alias], kind, on, [*still, *ready])
             rows = rows.where(ready)
         rows = rows.where(early)
         for number, view in enumerate(views, 1):
-            rows = self._exploded(rows, view, [*later, *late, *views[number:]])
-        return self._filtered(rows, late, later)
+            rows = self._apply_lateral_view(rows, view, [*later, *late, *views[number:]])
+        return self._apply_filters(rows, late, later)
 
-    def _exploded(self, rows: Rows, view: exp.Join, later: Sequence[Expr]) -> Rows:
+    def _apply_lateral_view(self, rows: Rows, view: exp.Join, later: Sequence[Expr]) -> Rows:
         """Apply a LATERAL VIEW, which repeats each row once for every element of its list."""
         names = [column(c.name, view.this.alias) for c in view.this.args["alias"].columns]
         join = rows.place(view)
@@ -313,26 +313,26 @@ class _Cutter:
         rows = charge_select(rows, [view])
         rows = replace(rows, joins=(*rows.joins, join), places=rows.places | {name: name for name in names})
         rows = rows.with_operators(Operator("pair", rows.row_count()))
-        return self.writer.nested(rows, rows.needed(later))
+        return self.writer.nest(rows, rows.find_needed(later))
 
-    def _source(self, item: Expr, alias: str, conditions: list[Expr], later: Sequence[Expr]) -> Rows:
+    def _plan_source(self, item: Expr, alias: str, conditions: list[Expr], later: Sequence[Expr]) -> Rows:
         """Plan one relation of a FROM clause, and apply the conditions that involve only that relation."""
         if any(value and part not in ("this", "alias", "expressions") for part, value in item.args.items()):
             raise Unplanned
         if isinstance(item, exp.Table) and item.name in self._common:
-            rows = self._renamed(self._common[item.name], alias)
+            rows = self._qualify_columns(self._common[item.name], alias)
         elif isinstance(item, exp.Table):
-            rows = self._table(item.name, alias)
+            rows = self._plan_scan(item.name, alias)
         elif isinstance(item, exp.Subquery) and isinstance(item.this, exp.Query):
-            rows = self._renamed(self.query(item.this), alias)
+            rows = self._qualify_columns(self.query(item.this), alias)
         elif isinstance(item, exp.Values):
             names = [column(c.name, alias) for c in item.args["alias"].columns]
             rows = Rows(item, (), {name: name for name in names}, SINGLE, len(item.expressions))
         else:
             raise Unplanned
-        return self._filtered(rows, conditions, later)
+        return self._apply_filters(rows, conditions, later)
 
-    def _table(self, name: str, alias: str) -> Rows:
+    def _plan_scan(self, name: str, alias: str) -> Rows:
         """Plan the scan of a whole table. Filters prune its partitions later."""
         schema = self._catalogue.schema(name)
         assert schema is not None
@@ -360,7 +360,7 @@ class _Cutter:
             scan=scan,
         )
 
-    def _renamed(self, rows: Rows, alias: str) -> Rows:
+    def _qualify_columns(self, rows: Rows, alias: str) -> Rows:
         """Qualify the columns of an inner query's rows with ``alias``, making them a relation of the outer query."""
         names: dict[Expr, Expr] = {column(name.name, alias): name for name in rows.places}
         places = {new: rows.places[old] for new, old in names.items()}
@@ -373,14 +373,14 @@ class _Cutter:
                 rows,
                 relation=exp.Table(this=identifier(alias)),
                 inputs=(replace(rows.inputs[0], name=alias),),
-                spread=rows.spread.moved(moved),
+                spread=rows.spread.rename_keys(moved),
             )
         statistics = {new: rows.statistics[old] for new, old in names.items() if old in rows.statistics}
         return replace(rows, places=places, statistics=statistics)
 
     # ---- subqueries in expressions
 
-    def _embedded(
+    def _plan_subqueries(
         self, rows: Rows, expression: Expr, later: Sequence[Expr], *, stay: bool = False, is_filter: bool = False
     ) -> tuple[Rows, Expr]:
         """Plan the subqueries in an expression as extra inputs of the current stage.
@@ -392,17 +392,17 @@ class _Cutter:
             return rows, expression
         root = exp.Paren(this=expression.copy())
         for query in _top_queries(root):
-            inside = _defined(query)
+            inside = _collect_aliases(query)
             if all(c.table in inside for c in query.find_all(exp.Column) if c.table):
                 may_shuffle = is_filter and not stay and _membership_test(query) is root.this
-                rows, new = self._uncorrelated(rows, query, later, may_shuffle=may_shuffle)
+                rows, new = self._plan_uncorrelated(rows, query, later, may_shuffle=may_shuffle)
             else:
-                rows, new = self._correlated(rows, query, inside, later, stay=stay)
+                rows, new = self._plan_correlated(rows, query, inside, later, stay=stay)
             query.replace(new)
             stay = True
         return rows, root.this
 
-    def _uncorrelated(
+    def _plan_uncorrelated(
         self, rows: Rows, query: exp.Query, later: Sequence[Expr], *, may_shuffle: bool
     ) -> tuple[Rows, Expr]:
         """Plan a subquery that uses no outer column. It is broadcast, unless it is the large side of a semi join."""
@@ -418,25 +418,25 @@ class _Cutter:
             inner = self.writer.cut(inner, names, by=names)
         elif not inner.is_constant:
             inner = self.writer.cut(inner, names, exchange="broadcast")
-        new = self.writer.written(inner, {column(name): name for name in query.named_selects})
+        new = self.writer.build_select(inner, {column(name): name for name in query.named_selects})
         if pairs:
-            new.meta[MATCHED_SHARE] = contained_share(rows, inner, pairs)
+            new.meta[MATCHED_SHARE] = estimate_containment(rows, inner, pairs)
             rows = rows.with_operators(*match_operators(rows, inner, strategy))
         return replace(rows, inputs=(*rows.inputs, *inner.inputs)), new
 
-    def _correlated(
+    def _plan_correlated(
         self, rows: Rows, query: exp.Query, inside: set[str], later: Sequence[Expr], *, stay: bool
     ) -> tuple[Rows, Expr]:
         """Plan a correlated subquery: its rows are shuffled by key to meet the outer rows, or broadcast."""
         written = len(self.writer.drafts)
         try:
-            return self._meeting(rows, query, inside, later, stay=stay)
+            return self._plan_as_join(rows, query, inside, later, stay=stay)
         except Unplanned:
             del self.writer.drafts[written:]
-            new, inputs = self._whole(query, single=False)
-            return replace(rows, inputs=(*rows.inputs, *inputs)).with_operators(*_undivided_work(inputs)), new
+            new, inputs = self._rewrite_undivided(query, single=False)
+            return replace(rows, inputs=(*rows.inputs, *inputs)).with_operators(*_list_undivided_work(inputs)), new
 
-    def _meeting(
+    def _plan_as_join(
         self, rows: Rows, query: exp.Query, inside: set[str], later: Sequence[Expr], *, stay: bool
     ) -> tuple[Rows, Expr]:
         """Plan a correlated subquery like a join of the outer rows with the subquery's uncorrelated part.
@@ -457,8 +457,8 @@ class _Cutter:
             free.set("where", exp.Where(this=exp.and_(*own)))
         inner = self._from(free, upper)
         pairs = equal_pairs(tied, rows.tables, inner.tables)
-        share = matched_share(rows, inner, pairs, tied)
-        outer_keys = [key.copy() for key, _ in null_rejecting(pairs, tied)]
+        share = estimate_match_share(rows, inner, pairs, tied)
+        outer_keys = [key.copy() for key, _ in find_null_rejecting(pairs, tied)]
         forced_by = "" if pairs else ALL_PAIRS
         if pairs and stay and not pairs_in_place(rows, pairs):
             forced_by = "as an earlier subquery has fixed the distribution of the rows"
@@ -473,7 +473,7 @@ class _Cutter:
         if residual_conditions(rows, inner, tied):
             rows = rows.with_operators(*pair_operators(rows, inner, tied))
         if not inner.is_plain:
-            inner = self.writer.nested(inner, inner.needed(upper))
+            inner = self.writer.nest(inner, inner.find_needed(upper))
         assert inner.relation is not None
         new = query.copy()
         new.set("joins", None)
@@ -503,7 +503,7 @@ class _Cutter:
             spread = SINGLE
         outputs: dict[Expr, str] = {name: name.name for name in names[0]}
         left, right = (
-            self.writer.written(rows, dict(zip(by, outputs.values(), strict=True)))
+            self.writer.build_select(rows, dict(zip(by, outputs.values(), strict=True)))
             for rows, by in zip(sides, names, strict=True)
         )
         together = type(query)(this=left, expression=right, distinct=is_distinct and not is_union)
@@ -516,14 +516,14 @@ class _Cutter:
                 rows = rows.with_operators(Operator("compare", side.row_count()))
         if is_union:
             statistics = union_statistics(sides, names)
-            skew = normalised([replace(entry, share=entry.share * side.count) for side in sides for entry in side.skew])
+            skew = normalize([replace(entry, share=entry.share * side.count) for side in sides for entry in side.skew])
             rows = replace(rows, statistics=statistics, skew=skew if all(side.skew for side in sides) else ())
         else:
-            rows = replace(rows, statistics=sides[0].statistics, skew=aggregated(sides[0].skew, count))
-        return distinct(self.writer, rows, list(outputs)) if is_union and is_distinct else rows
+            rows = replace(rows, statistics=sides[0].statistics, skew=aggregate_classes(sides[0].skew, count))
+        return plan_distinct(self.writer, rows, list(outputs)) if is_union and is_distinct else rows
 
 
-def _undivided_work(inputs: Inputs) -> tuple[Operator, ...]:
+def _list_undivided_work(inputs: Inputs) -> tuple[Operator, ...]:
     """Return the work of a query that is not split into stages. Its operators are unknown: it sorts each input."""
     decision = "a query of this form is not split into stages, and pays only for sorting its inputs"
     # The rows of an input are filled in when the instances are chosen.
@@ -531,7 +531,7 @@ def _undivided_work(inputs: Inputs) -> tuple[Operator, ...]:
     return tuple(Operator("compare", count, decision=decision) for count in counts)
 
 
-def _used(drafts: list[Draft]) -> list[Draft]:
+def _drop_unused(drafts: list[Draft]) -> list[Draft]:
     """Return the draft stages that the last stage depends on, including the last stage itself."""
     needed = {drafts[-1].name}
     for draft in reversed(drafts):
@@ -568,7 +568,7 @@ def _can_be_missing(aliases: list[str], kinds: dict[str, str]) -> set[str]:
     return missing
 
 
-def _defined(query: exp.Query) -> set[str]:
+def _collect_aliases(query: exp.Query) -> set[str]:
     """The aliases of the relations in a query, at any depth."""
     return {node.alias_or_name for node in query.find_all(exp.Table, exp.Subquery, exp.Lateral, exp.Values)}
 
@@ -600,6 +600,6 @@ def _same_kinds(query: exp.SetOperation) -> bool:
     return all(family(left) is not None and family(left) == family(two) for left, two in pairs)
 
 
-def _bare(expression: Expr) -> Expr:
+def _strip_parentheses(expression: Expr) -> Expr:
     """The expression without parentheses around it."""
-    return _bare(expression.this) if isinstance(expression, exp.Paren) else expression
+    return _strip_parentheses(expression.this) if isinstance(expression, exp.Paren) else expression

@@ -65,7 +65,7 @@ def arity_error(name: str, count: int) -> str | None:
     return f"{name.lower()} takes {expected} argument{'' if expected.endswith('1') else 's'}, not {count}"
 
 
-def _checked_builder(name: str) -> Callable[..., Any]:
+def _wrap_builder(name: str) -> Callable[..., Any]:
     """Wrap a sqlglot function builder so that a call with the wrong argument count stays unresolved.
 
     The syntax check then rejects the call. sqlglot's own builders would drop surplus arguments.
@@ -93,7 +93,7 @@ class MaxCompute(Hive):
         """Parses the syntax in which MaxCompute differs from Hive."""
 
         FUNCTIONS = {  # noqa: RUF012
-            name: _checked_builder(name) for name in ARITY if name in _BUILDERS and name not in _DEFERRED
+            name: _wrap_builder(name) for name in ARITY if name in _BUILDERS and name not in _DEFERRED
         }
         FUNCTION_PARSERS = {  # noqa: RUF012
             name: HiveParser.FUNCTION_PARSERS[name] for name in ("CAST", "TRY_CAST", "EXTRACT", "SUBSTRING", "TRIM")

@@ -94,7 +94,7 @@ def _check_dates(rows: pa.Table) -> None:
             raise SqlError("a date is outside the years 1 to 9999", code=RUNTIME) from None
 
 
-def _quoted(name: str) -> str:
+def _quote(name: str) -> str:
     return '"' + name.replace('"', '""') + '"'
 
 
@@ -106,8 +106,8 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
     """
     known = []
     for name, columns in relations.items():
-        values = ", ".join(f"CAST(NULL AS {for_engine(c.type)}) AS {_quoted(c.name)}" for c in columns)
-        known.append(f"{_quoted(name)} AS (SELECT {values})")
+        values = ", ".join(f"CAST(NULL AS {for_engine(c.type)}) AS {_quote(c.name)}" for c in columns)
+        known.append(f"{_quote(name)} AS (SELECT {values})")
     return _columns_of(f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql)
 
 
@@ -120,7 +120,7 @@ def _columns_of(text: str) -> tuple[Column, ...]:
         raise _engine_error(error, SEMANTIC) from None
 
 
-def matching(
+def filter_partitions(
     partitions: Sequence[PartitionSpec], columns: Sequence[Column], alias: str, conditions: Sequence[Expr]
 ) -> tuple[PartitionSpec, ...]:
     """Return the partitions whose values satisfy all conditions, which refer to the table as `alias`."""

@@ -49,7 +49,7 @@ def internal_error(error: Exception) -> SqlError:
     return SqlError(message.partition("\n")[0], code=INTERNAL)
 
 
-def suggestion(name: str, known: Iterable[str], cutoff: float = 0.6) -> str:
+def suggest_name(name: str, known: Iterable[str], cutoff: float = 0.6) -> str:
     """Return a `; did you mean …?` hint with the closest known name, or "" if none is close."""
     near = get_close_matches(name.lower(), sorted(known), n=1, cutoff=cutoff)
     return f"; did you mean {near[0]}?" if near else ""

@@ -15,7 +15,7 @@ from sqlglot import exp
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
-from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, aggregated, key_classes
+from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, aggregate_classes, key_classes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -65,7 +65,7 @@ def row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
 
 def selectivity(condition: Expr, statistics: Statistics) -> float:
     """The share of rows for which the condition holds."""
-    return _not_null(_operands(condition), statistics) * _selectivity_of_values(condition, statistics)
+    return _estimate_non_null_share(_operands(condition), statistics) * _selectivity_of_values(condition, statistics)
 
 
 def _operands(condition: Expr) -> list[Expr]:
@@ -77,7 +77,7 @@ def _operands(condition: Expr) -> list[Expr]:
     return [side.unnest() for side in (condition.this, condition.expression) if side is not None]
 
 
-def _not_null(expressions: Iterable[Expr], statistics: Statistics) -> float:
+def _estimate_non_null_share(expressions: Iterable[Expr], statistics: Statistics) -> float:
     """The share of rows in which none of the expressions is NULL."""
     return prod((1 - statistics_of(expression, statistics).null_ratio for expression in expressions), start=1.0)
 
@@ -99,14 +99,14 @@ def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
         case exp.EQ() | exp.NEQ():
             sides = (condition.this, condition.expression)
             equal = 1 / max(
-                distinct(side, statistics, 1.0 if side.find(exp.Column) is None else 1 / EQUAL) for side in sides
+                estimate_distinct(side, statistics, 1.0 if side.find(exp.Column) is None else 1 / EQUAL) for side in sides
             )
             return equal if isinstance(condition, exp.EQ) else 1 - equal
         case exp.Like():
             return EQUAL
         case exp.In() if condition.expressions:
             values = len(condition.expressions)
-            return min(1.0, values / distinct(condition.this, statistics, max(1 / EQUAL, 2 * values)))
+            return min(1.0, values / estimate_distinct(condition.this, statistics, max(1 / EQUAL, 2 * values)))
         case exp.In() | exp.Exists() if query := condition.find(exp.Select):
             return float(query.meta.get(MATCHED_SHARE, RANGE))
         case exp.LT() | exp.LTE() | exp.GT() | exp.GTE() | exp.Between():
@@ -161,7 +161,7 @@ def _restrict(
     return share, replace(narrower, high=known.low + reach) if is_upper else replace(narrower, low=known.high - reach)
 
 
-def narrowed(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatistics]:
+def narrow_statistics(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatistics]:
     """Return the column statistics after filtering by the condition.
 
     For example, a column that is compared with a constant has fewer distinct values afterwards.
@@ -174,7 +174,7 @@ def narrowed(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatis
         changed[tested.this] = replace(statistics[tested.this], null_ratio=0.0 if isinstance(condition, exp.Not) else 1.0)
     match condition:
         case exp.In() if condition.expressions and condition.this in statistics:
-            values = min(len(condition.expressions), distinct(condition.this, statistics, inf))
+            values = min(len(condition.expressions), estimate_distinct(condition.this, statistics, inf))
             changed[condition.this] = replace(changed[condition.this], distinct=values, groups=())
         case exp.EQ():
             for side, other in ((condition.this, condition.expression), (condition.expression, condition.this)):
@@ -220,9 +220,9 @@ def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
                 known = statistics_of(argument, statistics)
                 parts.append((remaining * (1 - known.null_ratio), replace(known, null_ratio=0.0)))
                 remaining *= known.null_ratio
-            return _mixture([*parts, (remaining, ColumnStatistics(null_ratio=1.0))])
+            return _mix_statistics([*parts, (remaining, ColumnStatistics(null_ratio=1.0))])
         case exp.Case() | exp.If():
-            return _conditional(expression, statistics)
+            return _estimate_conditional(expression, statistics)
         case exp.Is():
             return ColumnStatistics(distinct=2.0)
     # Any other function is NULL if an argument is, and has at most one value for each combination of arguments.
@@ -251,7 +251,7 @@ def _max_results(function: Expr, statistics: Statistics) -> float:
     return _DATE_PARTS.get(name, inf)
 
 
-def _conditional(expression: exp.Case | exp.If, statistics: Statistics) -> ColumnStatistics:
+def _estimate_conditional(expression: exp.Case | exp.If, statistics: Statistics) -> ColumnStatistics:
     """Estimate the statistics of a CASE or IF expression.
 
     Branches are weighted only if the condition is a NULL test, because guessed weights would create false skew.
@@ -263,8 +263,10 @@ def _conditional(expression: exp.Case | exp.If, statistics: Statistics) -> Colum
         condition = branches[0].this.unnest()
         share = selectivity(condition, statistics)
         opposite = tested if isinstance(condition, exp.Not) else exp.Not(this=tested.copy())
-        then = statistics_of(branches[0].args["true"], narrowed(condition, statistics))
-        return _mixture([(share, then), (1 - share, statistics_of(default, narrowed(opposite, statistics)))])
+        then = statistics_of(branches[0].args["true"], narrow_statistics(condition, statistics))
+        return _mix_statistics(
+            [(share, then), (1 - share, statistics_of(default, narrow_statistics(opposite, statistics)))]
+        )
     values = [statistics_of(value, statistics).distinct for value in (*(b.args["true"] for b in branches), default)]
     return ColumnStatistics(distinct=_finite(plain_sum(inf if count is None else count for count in values)))
 
@@ -276,7 +278,7 @@ def _null_test(condition: Expr) -> exp.Is | None:
     return inner if isinstance(inner, exp.Is) and isinstance(inner.expression, exp.Null) else None
 
 
-def _mixture(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnStatistics:
+def _mix_statistics(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnStatistics:
     """Merge several sources' statistics into one column's, weighted by row share and assuming disjoint values."""
     groups = [
         (weight * (1 - known.null_ratio) * share, keys)
@@ -297,7 +299,7 @@ def _finite(count: float) -> float | None:
     return max(1.0, count) if count < inf else None
 
 
-def known_statistics(expressions: Iterable[Expr], statistics: Statistics) -> dict[Expr, ColumnStatistics]:
+def derive_statistics(expressions: Iterable[Expr], statistics: Statistics) -> dict[Expr, ColumnStatistics]:
     """Return the statistics of each expression, omitting expressions for which none can be derived."""
     return {
         expression: known for expression in expressions if (known := statistics_of(expression, statistics)) != NOTHING
@@ -316,7 +318,7 @@ def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> 
             (max(1.0, side.count) / total, side.statistics.get(c, NOTHING))
             for side, c in zip(sides, columns, strict=True)
         ]
-        first, mixed = parts[0][1], _mixture(parts)
+        first, mixed = parts[0][1], _mix_statistics(parts)
         if all((known.distinct, known.groups) == (first.distinct, first.groups) for _, known in parts):
             mixed = replace(mixed, distinct=first.distinct, groups=first.groups)
         if all(known.width_bytes for _, known in parts):
@@ -325,20 +327,20 @@ def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> 
     return found
 
 
-def distinct(expression: Expr, statistics: Statistics, default: float) -> float:
+def estimate_distinct(expression: Expr, statistics: Statistics, default: float) -> float:
     """Estimate an expression's number of distinct values (at least 1), using ``default`` if unknown."""
     found = statistics_of(expression, statistics).distinct
     return max(1.0, default if found is None else found)
 
 
-def null_rejecting(pairs: Pairs, on: list[Expr]) -> Pairs:
+def find_null_rejecting(pairs: Pairs, on: list[Expr]) -> Pairs:
     """Return the join key pairs for which NULL never matches, that is, those not compared with `<=>`."""
     safe = [side.unnest() for c in on if isinstance(c, exp.NullSafeEQ) for side in (c.this, c.expression)]
     return [pair for pair in pairs if pair[0] not in safe]
 
 
 def _key_count(rows: Rows, key: Expr) -> float:
-    return max(1.0, min(rows.count, distinct(key, rows.statistics, rows.count)))
+    return max(1.0, min(rows.count, estimate_distinct(key, rows.statistics, rows.count)))
 
 
 def _match_probability(left: Rows, right: Rows, left_key: Expr, right_key: Expr) -> float:
@@ -356,8 +358,8 @@ def _match_probability(left: Rows, right: Rows, left_key: Expr, right_key: Expr)
 def pair_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
     """Estimate the pairs of rows that a join examines: those with equal keys, or all if it has no keys."""
     count = left.count * right.count * prod(_match_probability(left, right, *pair) for pair in pairs)
-    keys = [key for pair in null_rejecting(pairs, on) for key in pair]
-    return count * _not_null(keys, {**left.statistics, **right.statistics})
+    keys = [key for pair in find_null_rejecting(pairs, on) for key in pair]
+    return count * _estimate_non_null_share(keys, {**left.statistics, **right.statistics})
 
 
 def residual_conditions(left: Rows, right: Rows, on: list[Expr]) -> list[Expr]:
@@ -371,30 +373,30 @@ def _inner_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float
     return pair_count(left, right, pairs, on) * kept
 
 
-def contained_share(rows: Rows, other: Rows, pairs: Pairs) -> float:
+def estimate_containment(rows: Rows, other: Rows, pairs: Pairs) -> float:
     """Estimate the share of the keys of ``rows`` that ``other`` has too. The smaller set lies within the larger one."""
     return prod(min(1.0, _key_count(other, other_key) / _key_count(rows, own_key)) for own_key, other_key in pairs)
 
 
-def matched_share(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr]) -> float:
+def estimate_match_share(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr]) -> float:
     """Estimate the share of ``rows`` that have a match in ``other``."""
-    unmatched = _unmatched_count(rows, other, pairs, on, _inner_count(rows, other, pairs, on))
+    unmatched = _count_unmatched(rows, other, pairs, on, _inner_count(rows, other, pairs, on))
     return 1 - unmatched / rows.count if rows.count else 0.0
 
 
-def _unmatched_count(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inner_count: float) -> float:
+def _count_unmatched(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inner_count: float) -> float:
     """Estimate how many of ``rows`` have no join match, due to NULL keys or fewer keys on the other side."""
     own = [pair if within(pair[0], rows.tables) else pair[::-1] for pair in pairs]
-    matched = contained_share(rows, other, own)
-    matched *= _not_null([key for pair in null_rejecting(pairs, on) for key in pair], rows.statistics)
+    matched = estimate_containment(rows, other, own)
+    matched *= _estimate_non_null_share([key for pair in find_null_rejecting(pairs, on) for key in pair], rows.statistics)
     return rows.count - min(inner_count, rows.count * matched)
 
 
 def _join_counts(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> tuple[float, float, float]:
     """Estimate a join's numbers of matched rows, unmatched left rows and unmatched right rows."""
     inner = _inner_count(left, right, pairs, on)
-    left_only = _unmatched_count(left, right, pairs, on, inner) if kind != "INNER" else 0.0
-    return inner, left_only, _unmatched_count(right, left, pairs, on, inner) if kind == "FULL" else 0.0
+    left_only = _count_unmatched(left, right, pairs, on, inner) if kind != "INNER" else 0.0
+    return inner, left_only, _count_unmatched(right, left, pairs, on, inner) if kind == "FULL" else 0.0
 
 
 def join_count(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> float:
@@ -406,14 +408,16 @@ def join_count(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr])
     return plain_sum(_join_counts(left, right, kind, pairs, on))
 
 
-def joined_statistics(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> dict[Expr, ColumnStatistics]:
+def estimate_join_statistics(
+    left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]
+) -> dict[Expr, ColumnStatistics]:
     """Return the column statistics after a join.
 
     Matched rows have no NULL keys; an outer join pads unmatched rows with NULL.
     """
     inner, left_only, right_only = _join_counts(left, right, kind, pairs, on)
     total = inner + left_only + right_only
-    keys = [key for pair in null_rejecting(pairs, on) for key in pair]
+    keys = [key for pair in find_null_rejecting(pairs, on) for key in pair]
     found = {}
     for side, own_only, padded in ((left, left_only, right_only), (right, right_only, left_only)):
         for name, known in side.statistics.items():
@@ -424,7 +428,7 @@ def joined_statistics(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list
     return found
 
 
-def _classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyClasses:
+def _estimate_key_classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyClasses:
     """Estimate the rows' distribution over ``keys``, as classes of equally frequent key values."""
     classes = key_classes([statistics_of(key, rows.statistics) for key in keys], default_distinct)
     return tuple(replace(entry, keys=min(entry.keys, entry.share * max(1.0, rows.count))) for entry in classes)
@@ -432,7 +436,7 @@ def _classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyCl
 
 def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
     """Estimate how the rows are distributed over the shuffle keys. Keys without statistics count as unique."""
-    return _classes(rows, keys, inf) if keys else ()
+    return _estimate_key_classes(rows, keys, inf) if keys else ()
 
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
@@ -442,17 +446,17 @@ def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
 
 def group_sizes(rows: Rows, keys: Sequence[Expr]) -> tuple[tuple[float, float], ...]:
     """Estimate (number of groups, their input rows) for each class of keys. A row that a join repeats counts once."""
-    classes = _classes(rows, keys, max(1.0, rows.count * EQUAL))
+    classes = _estimate_key_classes(rows, keys, max(1.0, rows.count * EQUAL))
     fanout = min((rows.fanout.get(alias, 1.0) for key in keys for alias in tables_of(key)), default=1.0)
     return tuple((entry.keys, entry.share * rows.count / fanout) for entry in classes)
 
 
-def grouped_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnStatistics]:
+def estimate_group_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnStatistics]:
     """Return the column statistics after grouping by ``keys``.
 
     NULL and frequent values count once per group in which they occur, rather than once per input row.
     """
-    classes = aggregated(shuffle_skew(rows, keys), max(1.0, rows.count))
+    classes = aggregate_classes(shuffle_skew(rows, keys), max(1.0, rows.count))
     found = dict(rows.statistics)
     for position, key in enumerate(keys):
         known = statistics_of(key, rows.statistics)

@@ -68,11 +68,11 @@ TEXTUAL = (
 COMPUTED = (exp.Add, exp.Sub, exp.Mul, exp.Div, exp.Mod, exp.IntDiv)
 
 
-def for_engine(query: exp.Query) -> exp.Query:
+def rewrite_for_engine(query: exp.Query) -> exp.Query:
     """Rewrite a query's functions so that DuckDB computes them as MaxCompute does."""
     root = exp.Paren(this=query)
     for node in reversed(list(query.walk())):
-        changed = _changed(node)
+        changed = _rewrite_node(node)
         if changed is not node:
             if changed.type is None:
                 changed.type = node.type
@@ -82,14 +82,14 @@ def for_engine(query: exp.Query) -> exp.Query:
     return found
 
 
-def _changed(node: Expr) -> Expr:
+def _rewrite_node(node: Expr) -> Expr:
     for kinds, change in CHANGES:
         if isinstance(node, kinds):
             return change(node)
     if isinstance(node, RANDOM):
         raise rejection_reason(f"{node.sql_name().lower()}() is not allowed: a run must give the same answer again", node)
     if isinstance(node, NOW) or (isinstance(node, exp.Anonymous) and node.name.upper() == "GETDATE"):
-        return _now(node)
+        return _rewrite_now(node)
     if isinstance(node, exp.Anonymous) and (named := BY_NAME.get(node.name.upper())):
         return named(node, *node.expressions)
     return node
@@ -114,11 +114,11 @@ def _as(kind: exp.DType, node: Expr) -> Expr:
     return made
 
 
-def _now(node: Expr) -> Expr:
+def _rewrite_now(node: Expr) -> Expr:
     return _as(exp.DType.DATE, INSTANT) if isinstance(node, exp.CurrentDate) else INSTANT.copy()
 
 
-def _percentile(node: exp.Quantile | exp.ApproxQuantile) -> Expr:
+def _rewrite_percentile(node: exp.Quantile | exp.ApproxQuantile) -> Expr:
     """Rewrite an exact or approximate percentile as PERCENTILE_CONT, which is deterministic."""
     return exp.PercentileCont(this=node.this.copy(), expression=node.args["quantile"].copy())
 
@@ -140,21 +140,21 @@ def _cast(node: Any) -> Expr:
     return exp.TryCast(this=whole, to=node.to.copy())
 
 
-def _like(node: exp.Like) -> Expr:
+def _rewrite_like(node: exp.Like) -> Expr:
     """Rewrite LIKE so that a backslash in the pattern escapes the next character."""
     if isinstance(node.expression, exp.Literal) and "\\" in node.expression.name:
         return exp.Escape(this=node.copy(), expression=exp.Literal.string("\\"))
     return node
 
 
-def _text(node: Any) -> Expr:
+def _cast_to_text(node: Any) -> Expr:
     """Cast a string function's argument to a string if it is a number or a date."""
     if family(node.this) in ("number", "time"):
         node.set("this", _as(exp.DType.TEXT, node.this))
-    return _substring(node) if isinstance(node, exp.Substring) else node
+    return _rewrite_substring(node) if isinstance(node, exp.Substring) else node
 
 
-def _substring(node: exp.Substring) -> Expr:
+def _rewrite_substring(node: exp.Substring) -> Expr:
     """Rewrite SUBSTRING so that start position 0 means the first character, like position 1."""
     start = node.args.get("start")
     if isinstance(start, exp.Literal) and start.name == "0":
@@ -164,20 +164,20 @@ def _substring(node: exp.Substring) -> Expr:
     return node
 
 
-def _extreme(node: exp.Greatest | exp.Least) -> Expr:
+def _rewrite_extreme(node: exp.Greatest | exp.Least) -> Expr:
     """Rewrite GREATEST or LEAST to return NULL if any argument is NULL; the engine would skip NULLs."""
     arguments = [node.this, *node.expressions]
     missing = exp.or_(*(a.copy().is_(exp.null()) for a in arguments))
     return exp.case().when(missing, exp.null()).else_(node.copy())
 
 
-def _size(node: exp.ArraySize) -> Expr:
+def _rewrite_size(node: exp.ArraySize) -> Expr:
     """Rewrite SIZE of an array or map so that it returns -1 for NULL."""
     size = call("CARDINALITY" if node.this.is_type(exp.DType.MAP) else "LEN", node.this)
     return exp.Coalesce(this=exp.cast(size, exp.DType.BIGINT), expressions=[exp.Literal.number(-1)])
 
 
-def _sum(node: Expr) -> Expr:
+def _rewrite_sum(node: Expr) -> Expr:
     """Rewrite SUM so that integers sum to a BIGINT, and strings are summed as DOUBLE."""
     inner = node
     while isinstance(inner, exp.Window | exp.Filter):
@@ -195,13 +195,13 @@ def _sum(node: Expr) -> Expr:
     return node
 
 
-def _average(node: exp.Avg) -> Expr:
+def _rewrite_average(node: exp.Avg) -> Expr:
     if family(node.this) == "text":
         node.set("this", _as(exp.DType.DOUBLE, node.this))
     return node
 
 
-def _binary(node: Any) -> Expr:
+def _cast_operands(node: Any) -> Expr:
     """Cast a string operand implicitly: to DOUBLE when used with a number, or to a date when compared with one."""
     first, two = node.this, node.expression
     for mine, other, name in ((first, two, "this"), (two, first, "expression")):
@@ -212,11 +212,11 @@ def _binary(node: Any) -> Expr:
         elif family(other) == "time" and isinstance(node, COMPARED) and not isinstance(mine, exp.Literal):
             node.set(name, _as(other.type.this, mine))
     if isinstance(node, exp.Add | exp.Sub):
-        return _moved_date(node)
+        return _rewrite_date_shift(node)
     return node  # type: ignore[no-any-return]
 
 
-def _moved_date(node: Expr) -> Expr:
+def _rewrite_date_shift(node: Expr) -> Expr:
     """Cast the result to DATE when an interval of days, months or years is applied to a DATE."""
     sides = [node.this, node.expression]
     interval = next((s for s in sides if isinstance(s, exp.Interval)), None)
@@ -230,7 +230,7 @@ def _moved_date(node: Expr) -> Expr:
     return _as(exp.DType.DATE, node)
 
 
-def _members(node: exp.In) -> Expr:
+def _rewrite_in(node: exp.In) -> Expr:
     """Add the same implicit string-to-number casts to x IN (…) as to `=`."""
     kinds = {family(e) for e in node.expressions}
     if family(node.this) == "text" and "number" in kinds:
@@ -240,7 +240,7 @@ def _members(node: exp.In) -> Expr:
     return node
 
 
-def _between(node: exp.Between) -> Expr:
+def _rewrite_between(node: exp.Between) -> Expr:
     low, high = node.args["low"], node.args["high"]
     if family(node.this) == "text" and "number" in (family(low), family(high)):
         node.set("this", _as(exp.DType.DOUBLE, node.this))
@@ -265,7 +265,7 @@ def _set(node: exp.ArrayUniqueAgg | exp.ArrayAgg) -> Expr:
     return exp.Filter(this=made, expression=exp.Where(this=value.copy().is_(exp.null()).not_()))
 
 
-def _joined_text(node: Expr, by: Expr, value: Expr) -> Expr:
+def _rewrite_wm_concat(node: Expr, by: Expr, value: Expr) -> Expr:
     """Translate WM_CONCAT(separator, text) into a concatenation of the strings in sorted order."""
     text = value if family(value) == "text" else _as(exp.DType.TEXT, value)
     inner = text.expressions[0] if isinstance(text, exp.Distinct) else text
@@ -273,22 +273,22 @@ def _joined_text(node: Expr, by: Expr, value: Expr) -> Expr:
     return exp.GroupConcat(this=ordered, separator=by.copy())
 
 
-def _part(node: Expr) -> str:
+def _parse_date_part(node: Expr) -> str:
     part = PARTS.get(node.name.lower()) if isinstance(node, exp.Literal) else None
     if part is None:
         raise rejection_reason(f"{node.sql()} is no part of a date; known are {', '.join(sorted(PARTS))}", node)
     return part
 
 
-def _time(node: Expr) -> Expr:
+def _cast_to_time(node: Expr) -> Expr:
     return node if family(node) == "time" else _as(exp.DType.DATETIME, node)
 
 
-def _dateadd(node: Expr, date: Expr, number: Expr, unit: Expr | None = None) -> Expr:
-    part = _part(unit) if unit is not None else "day"
+def _rewrite_dateadd(node: Expr, date: Expr, number: Expr, unit: Expr | None = None) -> Expr:
+    part = _parse_date_part(unit) if unit is not None else "day"
     months = {"year": 12, "quarter": 3}.get(part)
     count = exp.cast(exp.Mul(this=exp.paren(number.copy()), expression=exp.Literal.number(months or 1)), exp.DType.INT)
-    moved = exp.Add(this=_time(date).copy(), expression=call(f"TO_{'month' if months else part}S", count))
+    moved = exp.Add(this=_cast_to_time(date).copy(), expression=call(f"TO_{'month' if months else part}S", count))
     kind = (
         exp.DType.DATE
         if date.is_type(exp.DType.DATE) and part not in ("hour", "minute", "second")
@@ -297,18 +297,18 @@ def _dateadd(node: Expr, date: Expr, number: Expr, unit: Expr | None = None) -> 
     return _as(kind, moved)
 
 
-def _datediff(node: Expr, first: Expr, two: Expr, unit: Expr | None = None) -> Expr:
-    part = _part(unit) if unit is not None else "day"
-    return call("DATE_DIFF", exp.Literal.string(part), _time(two), _time(first), kind=exp.DType.BIGINT)
+def _rewrite_datediff(node: Expr, first: Expr, two: Expr, unit: Expr | None = None) -> Expr:
+    part = _parse_date_part(unit) if unit is not None else "day"
+    return call("DATE_DIFF", exp.Literal.string(part), _cast_to_time(two), _cast_to_time(first), kind=exp.DType.BIGINT)
 
 
-def _datetrunc(node: Expr, date: Expr, unit: Expr) -> Expr:
+def _rewrite_datetrunc(node: Expr, date: Expr, unit: Expr) -> Expr:
     kind = exp.DType.DATE if date.is_type(exp.DType.DATE) else exp.DType.DATETIME
-    return _as(kind, call("DATE_TRUNC", exp.Literal.string(_part(unit)), _time(date)))
+    return _as(kind, call("DATE_TRUNC", exp.Literal.string(_parse_date_part(unit)), _cast_to_time(date)))
 
 
-def _datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
-    return call("DATE_PART", exp.Literal.string(_part(unit)), _time(date), kind=exp.DType.BIGINT)
+def _rewrite_datepart(node: Expr, date: Expr, unit: Expr) -> Expr:
+    return call("DATE_PART", exp.Literal.string(_parse_date_part(unit)), _cast_to_time(date), kind=exp.DType.BIGINT)
 
 
 def _format(node: Expr) -> Expr:
@@ -329,7 +329,7 @@ def _format(node: Expr) -> Expr:
 def _to_char(node: Expr, value: Expr, form: Expr | None = None) -> Expr:
     if form is None:
         return _as(exp.DType.TEXT, value)
-    return call("STRFTIME", _time(value), _format(form), kind=exp.DType.TEXT)
+    return call("STRFTIME", _cast_to_time(value), _format(form), kind=exp.DType.TEXT)
 
 
 def _to_date(node: Expr, value: Expr, form: Expr | None = None) -> Expr:
@@ -338,23 +338,23 @@ def _to_date(node: Expr, value: Expr, form: Expr | None = None) -> Expr:
     return call("TRY_STRPTIME", value, _format(form), kind=exp.DType.DATETIME)
 
 
-def _timed(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callable[[Any], Expr]:
+def _rewrite_as_call(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callable[[Any], Expr]:
     return lambda node: call(name, node.this, kind=kind)
 
 
-def _of_time(node: Any) -> Expr:
+def _cast_time_argument(node: Any) -> Expr:
     """Cast a string argument to DATETIME, as in HOUR('2024-01-01 10:00:00')."""
     if family(node.this) == "text":
         node.set("this", _as(exp.DType.DATETIME, node.this))
     return node  # type: ignore[no-any-return]
 
 
-def _unix_time(node: exp.StrToUnix) -> Expr:
+def _rewrite_unix_time(node: exp.StrToUnix) -> Expr:
     """Rewrite UNIX_TIMESTAMP of a string or a time to return whole seconds since 1970."""
     return _as(exp.DType.BIGINT, call("EPOCH", node.this) if family(node.this) == "time" else node)
 
 
-def _lateral(node: exp.Lateral) -> Expr:
+def _rewrite_lateral(node: exp.Lateral) -> Expr:
     """Rewrite LATERAL VIEW EXPLODE(list) t AS x as a lateral subquery with one row per element."""
     function, names = node.this, [c.name for c in node.args["alias"].columns]
     source = function.this
@@ -376,7 +376,7 @@ def _lateral(node: exp.Lateral) -> Expr:
     return exp.Lateral(this=exp.Subquery(this=select), outer=node.args.get("outer"), alias=alias)
 
 
-def _views(node: exp.Select) -> Expr:
+def _rewrite_views(node: exp.Select) -> Expr:
     for view in node.args.get("laterals") or []:
         side = {"side": "LEFT"} if view.args.get("outer") else {"kind": "INNER"}
         view.set("outer", None)
@@ -388,37 +388,37 @@ def _views(node: exp.Select) -> Expr:
 #: The rewrites, by kind of node.
 CHANGES: tuple[tuple[Any, Callable[[Any], Expr]], ...] = (
     ((exp.Cast, exp.TryCast), _cast),
-    (TEXTUAL, _text),
-    (exp.Like, _like),
-    ((exp.Greatest, exp.Least), _extreme),
-    (exp.ArraySize, _size),
-    ((exp.Sum, exp.Filter, exp.Window), _sum),
-    (exp.Avg, _average),
-    ((exp.Quantile, exp.ApproxQuantile), _percentile),
-    ((*COMPARED, *COMPUTED), _binary),
-    (exp.In, _members),
-    (exp.Between, _between),
+    (TEXTUAL, _cast_to_text),
+    (exp.Like, _rewrite_like),
+    ((exp.Greatest, exp.Least), _rewrite_extreme),
+    (exp.ArraySize, _rewrite_size),
+    ((exp.Sum, exp.Filter, exp.Window), _rewrite_sum),
+    (exp.Avg, _rewrite_average),
+    ((exp.Quantile, exp.ApproxQuantile), _rewrite_percentile),
+    ((*COMPARED, *COMPUTED), _cast_operands),
+    (exp.In, _rewrite_in),
+    (exp.Between, _rewrite_between),
     (exp.ArrayAgg, _list),
     (exp.ArrayUniqueAgg, _set),
     (exp.TsOrDsAdd, lambda node: _as(exp.DType.DATE, node)),
-    (exp.DayOfWeek, _timed("mc_dayofweek")),
-    (exp.WeekOfYear, _timed("mc_weekofyear")),
-    (exp.LastDay, _timed("mc_last_day", exp.DType.DATE)),
-    ((exp.Quarter, exp.Hour, exp.Minute, exp.Second), _of_time),
-    (exp.Lateral, _lateral),
-    (exp.Select, _views),
-    (exp.StrToUnix, _unix_time),
+    (exp.DayOfWeek, _rewrite_as_call("mc_dayofweek")),
+    (exp.WeekOfYear, _rewrite_as_call("mc_weekofyear")),
+    (exp.LastDay, _rewrite_as_call("mc_last_day", exp.DType.DATE)),
+    ((exp.Quarter, exp.Hour, exp.Minute, exp.Second), _cast_time_argument),
+    (exp.Lateral, _rewrite_lateral),
+    (exp.Select, _rewrite_views),
+    (exp.StrToUnix, _rewrite_unix_time),
 )
 
 #: MaxCompute's own functions, by name.
 BY_NAME: dict[str, Callable[..., Expr]] = {
-    "DATEADD": _dateadd,
-    "DATEDIFF": _datediff,
-    "DATETRUNC": _datetrunc,
-    "DATEPART": _datepart,
+    "DATEADD": _rewrite_dateadd,
+    "DATEDIFF": _rewrite_datediff,
+    "DATETRUNC": _rewrite_datetrunc,
+    "DATEPART": _rewrite_datepart,
     "TO_CHAR": _to_char,
     "TO_DATE": _to_date,
-    "WM_CONCAT": _joined_text,
+    "WM_CONCAT": _rewrite_wm_concat,
     "ISNULL": lambda node, value: exp.paren(value.copy().is_(exp.null())),
     "ISNOTNULL": lambda node, value: exp.paren(value.copy().is_(exp.null()).not_()),
     "WEEKDAY": lambda node, date: call("mc_weekday", date, kind=exp.DType.BIGINT),

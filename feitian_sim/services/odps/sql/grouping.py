@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from feitian_sim.services.odps.sql.estimates import group_count, grouped_statistics
+from feitian_sim.services.odps.sql.estimates import estimate_group_statistics, group_count
 from feitian_sim.services.odps.sql.operators import Operator
-from feitian_sim.services.odps.sql.skew import aggregated
+from feitian_sim.services.odps.sql.skew import aggregate_classes
 from feitian_sim.services.odps.sql.stage_writer import Form
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ ITSELF = (exp.Sum, exp.Min, exp.Max, exp.LogicalAnd, exp.LogicalOr)
 AROUND = (exp.Filter, exp.WithinGroup, exp.IgnoreNulls, exp.RespectNulls)
 
 
-def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: list[Expr]) -> Rows:
+def plan_group_by(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: list[Expr]) -> Rows:
     """Plan a GROUP BY, and return one row per group with its keys and aggregates."""
     sets = keys[0] if keys and isinstance(keys[0], exp.GroupingSets) else None
     form = Form(group=tuple(keys))
@@ -38,24 +38,26 @@ def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: l
     count = group_count(rows, keys) * (len(sets.expressions) if sets else 1)
     columns = [*keys, *aggregates]
     if rows.spread.single or (keys and not sets and rows.spread.keeps_together(rows.place(k) for k in keys)):
-        return _aggregated(writer.nested(rows, columns, form), keys, count)
-    if value := _only_distinct(aggregates, sets):
-        rows = distinct(writer, rows, [*keys, value])
-        plain = {a: _undistinct(a) for a in aggregates}
-        made = grouped(writer, rows, keys, list(dict.fromkeys(plain.values())))
+        return _estimate_aggregation(writer.nest(rows, columns, form), keys, count)
+    if value := _find_distinct_argument(aggregates, sets):
+        rows = plan_distinct(writer, rows, [*keys, value])
+        plain = {a: _drop_distinct(a) for a in aggregates}
+        made = plan_group_by(writer, rows, keys, list(dict.fromkeys(plain.values())))
         places = {k: made.places[k] for k in keys} | {a: made.places[p] for a, p in plain.items()}
         return replace(made, places=places)
-    halves = {aggregate: partials(aggregate) for aggregate in aggregates}
+    halves = {aggregate: split_aggregate(aggregate) for aggregate in aggregates}
     if any(parts is None for parts in halves.values()):
         rows = writer.cut(rows, columns, by=[] if sets else keys, single=bool(sets) or not keys)
-        return _aggregated(writer.nested(rows, columns, form), keys, count)
+        return _estimate_aggregation(writer.nest(rows, columns, form), keys, count)
     # Rows of different sets can have equal keys: the number of the set, which GROUPING gives, is a key too.
     number = [exp.Grouping(expressions=[k.copy() for k in keys])] if sets else []
     parts = [part for half in halves.values() for part in half or [] if part not in number]
     rows = writer.cut(rows, [*number, *parts], by=keys, single=not keys, form=form, count=count)
-    values = {a: merged(a, [rows.places[part] for part in half or []]) for a, half in halves.items() if a not in number}
+    values = {
+        a: merge_partials(a, [rows.places[part] for part in half or []]) for a, half in halves.items() if a not in number
+    }
     rows = replace(rows, places={**rows.places, **values})
-    made = writer.nested(rows, [*keys, *number, *aggregates], Form(group=(*keys, *number)))
+    made = writer.nest(rows, [*keys, *number, *aggregates], Form(group=(*keys, *number)))
     return _charge_groups(replace(made, count=count))
 
 
@@ -64,14 +66,14 @@ def _charge_groups(groups: Rows) -> Rows:
     return groups.with_operators(Operator("hash_insert", groups.row_count()))
 
 
-def _aggregated(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
+def _estimate_aggregation(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
     """Update the size and skew estimates of rows that were aggregated locally into `count` groups."""
     is_shuffle_key = all(len(entry.origin) == len(keys) for entry in rows.skew)
-    skew = aggregated(rows.skew, rows.count, 1.0 if is_shuffle_key else count)
-    return _charge_groups(replace(rows, count=count, statistics=grouped_statistics(rows, keys), skew=skew))
+    skew = aggregate_classes(rows.skew, rows.count, 1.0 if is_shuffle_key else count)
+    return _charge_groups(replace(rows, count=count, statistics=estimate_group_statistics(rows, keys), skew=skew))
 
 
-def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
+def plan_windows(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
     """Plan the window functions in the expressions `later`, shuffling each window partition to one worker."""
     found: dict[Expr, None] = {}
     for expression in later:
@@ -87,17 +89,19 @@ def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
             rows = writer.cut(rows, later, by=common or keys, single=not keys)
             continue
         left = [w for w in left if w not in ready]
-        rows = writer.nested(rows, [*rows.needed([e for e in later if e not in ready]), *rows.needed(left), *ready])
+        rows = writer.nest(
+            rows, [*rows.find_needed([e for e in later if e not in ready]), *rows.find_needed(left), *ready]
+        )
     return rows
 
 
-def distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
+def plan_distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
     """Remove duplicate rows."""
     count = group_count(rows, outputs)
     if rows.spread.keeps_together(rows.place(o) for o in outputs):
-        return _aggregated(writer.nested(rows, outputs, Form(distinct=True)), outputs, count)
+        return _estimate_aggregation(writer.nest(rows, outputs, Form(distinct=True)), outputs, count)
     rows = writer.cut(rows, [], by=outputs, form=Form(distinct=True), count=count)
-    return _charge_groups(writer.nested(rows, outputs, Form(distinct=True)))
+    return _charge_groups(writer.nest(rows, outputs, Form(distinct=True)))
 
 
 def aggregates_in(expressions: Iterable[Expr]) -> list[Expr]:
@@ -126,7 +130,7 @@ def is_aggregate(node: Expr) -> bool:
     return isinstance(node, exp.AggFunc) or (isinstance(node, AROUND) and is_aggregate(node.this))
 
 
-def partials(aggregate: Expr) -> list[Expr] | None:
+def split_aggregate(aggregate: Expr) -> list[Expr] | None:
     """Return the partial aggregates to compute before the shuffle; None if the aggregate cannot be split."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function.this, exp.Distinct) and not isinstance(function, exp.Min | exp.Max):
@@ -143,7 +147,7 @@ def partials(aggregate: Expr) -> list[Expr] | None:
     return [exp.Filter(this=part.copy(), expression=aggregate.expression.copy()) for part in parts]
 
 
-def merged(aggregate: Expr, parts: list[Expr]) -> Expr:
+def merge_partials(aggregate: Expr, parts: list[Expr]) -> Expr:
     """Build the expression that merges the partial aggregates into the final value after the shuffle."""
     function = aggregate.this if isinstance(aggregate, exp.Filter) else aggregate
     if isinstance(function, ITSELF):
@@ -161,7 +165,7 @@ def _partition(window: Expr) -> list[Expr]:
     return window.args.get("partition_by") or []
 
 
-def _only_distinct(aggregates: list[Expr], sets: Expr | None) -> Expr | None:
+def _find_distinct_argument(aggregates: list[Expr], sets: Expr | None) -> Expr | None:
     """Return x if every aggregate is over DISTINCT x for the same x, as in COUNT(DISTINCT x); otherwise None."""
     found = None
     for aggregate in aggregates:
@@ -174,5 +178,5 @@ def _only_distinct(aggregates: list[Expr], sets: Expr | None) -> Expr | None:
     return found
 
 
-def _undistinct(aggregate: Expr) -> Expr:
+def _drop_distinct(aggregate: Expr) -> Expr:
     return type(aggregate)(this=aggregate.this.expressions[0].copy())

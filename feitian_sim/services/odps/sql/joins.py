@@ -12,16 +12,16 @@ from sqlglot import exp
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
 from feitian_sim.services.odps.sql.estimates import (
+    estimate_join_statistics,
+    find_null_rejecting,
     join_count,
-    joined_statistics,
-    null_rejecting,
     pair_count,
     residual_conditions,
     row_bytes,
 )
 from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
-from feitian_sim.services.odps.sql.rows import UNKNOWN, Rows, Spread, column, named, replaced
-from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, joined_skew, normalised
+from feitian_sim.services.odps.sql.rows import UNKNOWN, Rows, Spread, build_alias, column, substitute
+from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, estimate_join_skew, normalize
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -72,7 +72,7 @@ class Joiner:
             return self._is_hinted(left)
         return self.choose(left, later).broadcasts and not self.choose(right, later).broadcasts
 
-    def joined(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr]) -> Rows:
+    def plan_join(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr]) -> Rows:
         """Plan a broadcast or shuffle join of two sides, and return the joined rows.
 
         - `left`: the rows so far.
@@ -110,7 +110,7 @@ class Joiner:
         else:
             left, pairs = self.spread_by(left, pairs, later)
             right = self.writer.cut(right, later, by=[two for _, two in pairs])
-        joined = self._attached(left, right, kind, on, later, count)
+        joined = self._join_locally(left, right, kind, on, later, count)
         return joined.with_operators(*match_operators(left, right, strategy), *pair_operators(left, right, on))
 
     def spread_by(
@@ -124,15 +124,17 @@ class Joiner:
             return rows, aligned
         return self.writer.cut(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
-    def _attached(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float) -> Rows:
+    def _join_locally(
+        self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float
+    ) -> Rows:
         """Join two sides within the current stage; their matching rows must already be co-located."""
         if not right.is_plain:
-            right = self.writer.nested(right, right.needed(later))
+            right = self.writer.nest(right, right.find_needed(later))
         if kind == "FULL" and not left.is_plain:
-            left = self.writer.nested(left, left.needed(later))
+            left = self.writer.nest(left, left.find_needed(later))
         assert right.relation is not None
         places = {**left.places, **right.places}
-        condition = exp.and_(*(replaced(c, places) for c in on)) if on else exp.true()
+        condition = exp.and_(*(substitute(c, places) for c in on)) if on else exp.true()
         join = exp.Join(this=right.relation.copy(), on=condition)
         join.set("kind" if kind == "INNER" else "side", kind)
         spread, skew = left.spread, left.skew
@@ -141,7 +143,7 @@ class Joiner:
             spread = UNKNOWN
         elif kind == "INNER" and spread.keys:
             equal = [(left.place(left_key), right.place(two)) for left_key, two in pairs]
-            skew = _matched_skew(left, right, pairs, on)
+            skew = _estimate_match_skew(left, right, pairs, on)
             spread = Spread(keys=tuple(key | {two for left_key, two in equal if left_key in key} for key in spread.keys))
         matches = max(1.0, count / max(1.0, left.count))
         return replace(
@@ -151,7 +153,7 @@ class Joiner:
             places=places,
             spread=spread,
             count=count,
-            statistics=joined_statistics(left, right, kind, pairs, on),
+            statistics=estimate_join_statistics(left, right, kind, pairs, on),
             skew=skew,
             joins=(*left.joins, join),
             operators=(*left.operators, *right.operators),
@@ -160,23 +162,23 @@ class Joiner:
 
 def _size_bytes(rows: Rows, later: Sequence[Expr]) -> float:
     """Estimate the size of the columns that are needed later. Without any, a row is still sent, as one INT."""
-    return rows.count * (row_bytes(rows.needed(later), rows.statistics) or 4)
+    return rows.count * (row_bytes(rows.find_needed(later), rows.statistics) or 4)
 
 
 def _format_side(rows: Rows) -> str:
     return " + ".join(sorted(rows.tables - {""})) or "a subquery"
 
 
-def _matched_skew(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]], on: list[Expr]) -> KeyClasses:
+def _estimate_match_skew(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]], on: list[Expr]) -> KeyClasses:
     """Return the distribution of a join's matches. The instance that received the NULL keys finds none for them."""
     keys = left.spread.keys
     if not keys:
         return left.skew
-    strict = [left.place(left_key) for left_key, _ in null_rejecting(pairs, on)]
+    strict = [left.place(left_key) for left_key, _ in find_null_rejecting(pairs, on)]
     matched = [index for index, key in enumerate(keys) if any(place in key for place in strict)]
     sides = left.skew, right.skew if len(right.spread.keys) == len(keys) else ()
     kept = [[entry for entry in side if all(entry.origin[index] != NULL for index in matched)] for side in sides]
-    return joined_skew(normalised(kept[0]), normalised(kept[1]))
+    return estimate_join_skew(normalize(kept[0]), normalize(kept[1]))
 
 
 def match_operators(left: Rows, right: Rows, strategy: Strategy) -> list[Operator]:
@@ -192,7 +194,7 @@ def pair_operators(left: Rows, right: Rows, on: list[Expr]) -> list[Operator]:
     pairs = equal_pairs(on, left.tables, right.tables)
     count = RowCount(
         estimate=pair_count(left, right, pairs, on),
-        skew=_matched_skew(left, right, pairs, on),
+        skew=_estimate_match_skew(left, right, pairs, on),
         is_replicated=left.source == "single",
         build_query=partial(_build_pair_query, left, right, pairs, on),
     )
@@ -203,11 +205,11 @@ def _build_pair_query(left: Rows, right: Rows, pairs: list[tuple[Expr, Expr]], o
     """Build the query that counts pairs without forming them: it multiplies both sides' rows for each key."""
     sides = []
     for position, (rows, alias) in enumerate(((left, "l"), (right, "r"))):
-        keys = [named(rows.place(pair[position]), f"k{number}") for number, pair in enumerate(pairs)]
-        counted = rows.select([*keys, named(exp.Count(this=exp.Star()), "n")])
+        keys = [build_alias(rows.place(pair[position]), f"k{number}") for number, pair in enumerate(pairs)]
+        counted = rows.select([*keys, build_alias(exp.Count(this=exp.Star()), "n")])
         counted.set("group", exp.Group(all=True))
         sides.append(counted.subquery(alias))
-    strict = null_rejecting(pairs, on)
+    strict = find_null_rejecting(pairs, on)
     conditions: list[Expr] = [exp.true()]
     for number, pair in enumerate(pairs):
         equality = exp.EQ if pair in strict else exp.NullSafeEQ

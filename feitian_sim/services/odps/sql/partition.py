@@ -35,7 +35,7 @@ def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
         return [table]
     hashes = np.zeros(table.num_rows, np.uint64)
     for key in keys:
-        hashes = _mixed(hashes + _GOLDEN + _hashes(table.column(key)))
+        hashes = _mix_bits(hashes + _GOLDEN + _hash_column(table.column(key)))
     numbers = _parts(hashes, parts)
     order = np.argsort(numbers, kind="stable")
     ends = np.searchsorted(numbers[order], np.arange(parts + 1, dtype=np.uint64))
@@ -50,7 +50,7 @@ def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.
     """
     hashes = np.arange(count, dtype=np.uint64)
     for value in salt:
-        hashes = _mixed(_mixed(hashes + _GOLDEN) + np.uint64(value + 1))
+        hashes = _mix_bits(_mix_bits(hashes + _GOLDEN) + np.uint64(value + 1))
     return _parts(hashes, parts).astype(np.int64)
 
 
@@ -58,13 +58,13 @@ def _parts(hashes: Hashes, parts: int) -> Hashes:
     return (hashes >> np.uint64(32)) % np.uint64(parts)
 
 
-def _mixed(values: Hashes) -> Hashes:
+def _mix_bits(values: Hashes) -> Hashes:
     values = (values ^ (values >> np.uint64(30))) * _MIX_1
     values = (values ^ (values >> np.uint64(27))) * _MIX_2
     return values ^ (values >> np.uint64(31))
 
 
-def _hashes(column: pa.ChunkedArray) -> Hashes:
+def _hash_column(column: pa.ChunkedArray) -> Hashes:
     """Return a 64-bit hash of each value; 0 for NULL."""
     kind = column.type
     array = column.combine_chunks()
@@ -77,14 +77,14 @@ def _hashes(column: pa.ChunkedArray) -> Hashes:
     if pa.types.is_nested(kind):
         array, kind = pa.array([repr(value) for value in array.to_pylist()]), pa.string()
     if _is_text(kind):
-        found = _text(array)
+        found = _hash_strings(array)
     else:
-        numbers = _decimals(array) if pa.types.is_decimal(kind) else _plain(array)
+        numbers = _convert_decimals(array) if pa.types.is_decimal(kind) else _convert_to_doubles(array)
         # -0.0 equals 0.0, and one NaN another.
         numbers = np.where(np.isnan(numbers), np.nan, numbers + 0.0)
         found = numbers.view(np.uint64)
     valid = np.asarray(pc.is_valid(array))
-    return np.where(valid, _mixed(found + _GOLDEN), np.uint64(0))
+    return np.where(valid, _mix_bits(found + _GOLDEN), np.uint64(0))
 
 
 def _is_text(kind: pa.DataType) -> bool:
@@ -92,12 +92,12 @@ def _is_text(kind: pa.DataType) -> bool:
     return any(getattr(pa.types, test)(kind) for test in tests)
 
 
-def _plain(array: Any) -> NDArray[np.float64]:
+def _convert_to_doubles(array: Any) -> NDArray[np.float64]:
     numbers: NDArray[np.float64] = np.asarray(array.fill_null(0)).astype(np.float64)
     return numbers
 
 
-def _decimals(array: Any) -> NDArray[np.float64]:
+def _convert_decimals(array: Any) -> NDArray[np.float64]:
     """Convert decimals to the nearest doubles, so that equal values convert equally at any scale."""
     scale = array.type.scale
     words = np.frombuffer(array.cast(pa.decimal128(38, scale)).buffers()[1], np.int64).reshape(-1, 2)
@@ -109,7 +109,7 @@ def _decimals(array: Any) -> NDArray[np.float64]:
     return numbers
 
 
-def _text(array: Any) -> Hashes:
+def _hash_strings(array: Any) -> Hashes:
     """Hash each string as the position-weighted sum of its bytes, plus its length."""
     array = array.cast(pa.large_binary())
     bounds = np.frombuffer(array.buffers()[1], np.int64)[array.offset : array.offset + len(array) + 1]

@@ -13,7 +13,7 @@ from feitian_sim.services.odps.sql.engine import output_columns
 from feitian_sim.services.odps.sql.errors import PARSE, SqlError, error_at, internal_error
 from feitian_sim.services.odps.sql.estimates import NOTHING, width_bytes, with_width
 from feitian_sim.services.odps.sql.functions import INSTANT, call
-from feitian_sim.services.odps.sql.rows import replaced
+from feitian_sim.services.odps.sql.rows import substitute
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
 from feitian_sim.services.odps.sql.statements import CreateTable, Explain, Insert, Query, Statement, parse, tokens_of
 from feitian_sim.services.odps.sql.types import kind_of
@@ -71,18 +71,18 @@ def plan(query: Query, catalogue: Catalogue, *, now_ns: int = 0, broadcast_bytes
         now_ns: the instant that GETDATE() gives, in nanoseconds since 1970.
         broadcast_bytes: a side of a join that is estimated to be no larger goes to every instance.
     """
-    bound = _at(query.bound, now_ns)
-    stages = _typed_stages(drafts_of(bound, catalogue, broadcast_bytes), catalogue)
+    bound = _fill_in_time(query.bound, now_ns)
+    stages = _build_stages(drafts_of(bound, catalogue, broadcast_bytes), catalogue)
     if not _equal_keys_meet(stages):
-        stages = _typed_stages(drafts_of(bound, catalogue, broadcast_bytes, gathered=True), catalogue)
+        stages = _build_stages(drafts_of(bound, catalogue, broadcast_bytes, gathered=True), catalogue)
     return QueryPlan(tuple(stages), query.columns, bool(bound.args.get("order")) and not bound.meta.get("sort_locally"))
 
 
-def _typed_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:
+def _build_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:
     stages: list[Stage] = []
     columns: dict[str, tuple[Column, ...]] = {}
     for draft in drafts:
-        stages.append(_typed(draft, catalogue, columns))
+        stages.append(_build_stage(draft, catalogue, columns))
         columns[draft.name] = stages[-1].columns
     return stages
 
@@ -103,7 +103,7 @@ def _equal_keys_meet(stages: list[Stage]) -> bool:
     return True
 
 
-def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Column, ...]]) -> Stage:
+def _build_stage(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Column, ...]]) -> Stage:
     """Turn a draft stage into a Stage: generate its SQL, and determine its input columns and output types."""
     used = {(found.table, found.name) for found in draft.query.find_all(exp.Column)}
     inputs: list[TableInput | StageInput] = []
@@ -142,8 +142,8 @@ def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Colum
     )
 
 
-def _at(query: exp.Query, now_ns: int) -> exp.Query:
+def _fill_in_time(query: exp.Query, now_ns: int) -> exp.Query:
     """The query with the current time filled in."""
-    made = replaced(query, {INSTANT: call("MAKE_TIMESTAMP", exp.Literal.number(now_ns // 1000))})
+    made = substitute(query, {INSTANT: call("MAKE_TIMESTAMP", exp.Literal.number(now_ns // 1000))})
     assert isinstance(made, exp.Query)
     return made

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from sqlglot import exp
 
 from feitian_sim.services.odps.sql.conditions import has_query
-from feitian_sim.services.odps.sql.rows import replaced
+from feitian_sim.services.odps.sql.rows import substitute
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -42,7 +42,7 @@ def prune_through_joins(rows: Rows, on: Sequence[Expr], filters: Sequence[Expr])
         for own, other in ((equality.this, equality.expression), (equality.expression, equality.this)):
             for condition in filters:
                 if own in rows.places and set(condition.find_all(exp.Column)) == {other}:
-                    implied = replaced(condition, {other: own})
+                    implied = substitute(condition, {other: own})
                     if rows.prunes(implied):
                         rows = rows.where([implied])
     return rows

@@ -14,8 +14,8 @@ from sqlglot import exp
 
 from feitian_sim.services.odps.sql.catalogue import Column, ColumnStatistics, PartitionSpec
 from feitian_sim.services.odps.sql.conditions import has_query
-from feitian_sim.services.odps.sql.engine import matching
-from feitian_sim.services.odps.sql.estimates import narrowed, selectivity
+from feitian_sim.services.odps.sql.engine import filter_partitions
+from feitian_sim.services.odps.sql.estimates import narrow_statistics, selectivity
 from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
 
@@ -43,7 +43,7 @@ class Spread:
         known = list(places)
         return self.single or (bool(self.keys) and all(any(p in key for p in known) for key in self.keys))
 
-    def moved(self, places: dict[Expr, Expr]) -> Spread:
+    def rename_keys(self, places: dict[Expr, Expr]) -> Spread:
         """Return this distribution with its key expressions renamed by the old-to-new mapping `places`."""
         keys = tuple(frozenset(new for old, new in places.items() if old in key) for key in self.keys)
         return Spread(self.single, keys if all(keys) else ())
@@ -99,9 +99,9 @@ class Rows:
 
     def place(self, expression: Expr) -> Expr:
         """Translate an expression of the user's query into its equivalent in the current stage's SQL."""
-        return replaced(expression, self.places)
+        return substitute(expression, self.places)
 
-    def needed(self, later: Iterable[Expr]) -> list[Expr]:
+    def find_needed(self, later: Iterable[Expr]) -> list[Expr]:
         """Return the expressions available in these rows that ``later`` uses, in order of first use."""
         found: dict[Expr, None] = {}
         stack = list(later)[::-1]
@@ -118,7 +118,7 @@ class Rows:
         rows = self
         for condition in conditions:
             placed = rows.place(condition)
-            statistics = narrowed(condition, rows.statistics)
+            statistics = narrow_statistics(condition, rows.statistics)
             if rows.prunes(condition):
                 rows = replace(rows, statistics=statistics)._prune(placed)
             else:
@@ -139,7 +139,7 @@ class Rows:
         table, *other_inputs = self.inputs
         assert self.scan is not None
         assert isinstance(table, TableInput)
-        kept = matching(list(self.scan.weights), self.scan.columns, table.name, [placed])
+        kept = filter_partitions(list(self.scan.weights), self.scan.columns, table.name, [placed])
         weights = {partition: self.scan.weights[partition] for partition in kept}
         share = sum(weights.values()) / max(1, sum(self.scan.weights.values()))
         statistics = dict(self.statistics)
@@ -200,7 +200,7 @@ class Rows:
         return "single"
 
 
-def replaced(expression: Expr, places: dict[Expr, Expr]) -> Expr:
+def substitute(expression: Expr, places: dict[Expr, Expr]) -> Expr:
     """Return a copy of the expression with each subexpression in ``places`` replaced by its mapped value."""
     if expression in places:
         return _place_of(expression, places)
@@ -236,6 +236,6 @@ def identifier(name: str) -> exp.Identifier:
     return exp.Identifier(this=name, quoted=True)
 
 
-def named(expression: Expr, name: str) -> exp.Alias:
+def build_alias(expression: Expr, name: str) -> exp.Alias:
     """Build the alias node ``expression AS name``."""
     return exp.Alias(this=expression, alias=identifier(name))

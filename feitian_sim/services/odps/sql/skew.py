@@ -65,15 +65,15 @@ def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = i
     )
 
 
-def normalised(classes: Sequence[KeyClass]) -> KeyClasses:
+def normalize(classes: Sequence[KeyClass]) -> KeyClasses:
     """Rescale the key classes' row shares to add up to 1; return an empty tuple if they have no rows."""
     total = plain_sum(entry.share for entry in classes)
     return tuple(replace(entry, share=entry.share / total) for entry in classes if entry.share > 0)
 
 
-def aggregated(classes: KeyClasses, rows: float, max_rows_per_key: float = 1.0) -> KeyClasses:
+def aggregate_classes(classes: KeyClasses, rows: float, max_rows_per_key: float = 1.0) -> KeyClasses:
     """Return the key distribution after aggregating ``rows`` rows down to ``max_rows_per_key`` per key."""
-    return normalised([replace(entry, share=min(entry.share * rows, entry.keys * max_rows_per_key)) for entry in classes])
+    return normalize([replace(entry, share=min(entry.share * rows, entry.keys * max_rows_per_key)) for entry in classes])
 
 
 @lru_cache(maxsize=256)
@@ -101,11 +101,11 @@ def instances_per_key(groups: Sequence[tuple[float, float]], instances: int) -> 
     return max(1.0, instances * present / plain_sum(keys for keys, _ in groups))
 
 
-def joined_skew(left: KeyClasses, right: KeyClasses) -> KeyClasses:
+def estimate_join_skew(left: KeyClasses, right: KeyClasses) -> KeyClasses:
     """Return the distribution of the matches of two sides that were shuffled by the same keys."""
     if len(left) > 1 and [entry.origin for entry in left] == [entry.origin for entry in right]:
         # A key that is frequent on both sides matches quadratically.
-        return normalised(
+        return normalize(
             [
                 KeyClass(own.share * other.share / max(own.keys, other.keys), min(own.keys, other.keys), own.origin)
                 for own, other in zip(left, right, strict=True)

@@ -7,10 +7,15 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from feitian_sim.services.odps.sql.estimates import group_sizes, grouped_statistics, known_statistics, shuffle_skew
+from feitian_sim.services.odps.sql.estimates import (
+    derive_statistics,
+    estimate_group_statistics,
+    group_sizes,
+    shuffle_skew,
+)
 from feitian_sim.services.odps.sql.operators import Operator, RowCount, expression_operators
-from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, column, identifier, named
-from feitian_sim.services.odps.sql.skew import KeyClasses, aggregated
+from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, build_alias, column, identifier
+from feitian_sim.services.odps.sql.skew import KeyClasses, aggregate_classes
 from feitian_sim.services.odps.sql.stages import Exchange, StageInput, TableInput
 
 if TYPE_CHECKING:
@@ -94,10 +99,10 @@ class StageWriter:
         self.drafts: list[Draft] = []
         self._subqueries = 0
 
-    def written(self, rows: Rows, outputs: dict[Expr, str], form: Form = PLAIN) -> exp.Select:
+    def build_select(self, rows: Rows, outputs: dict[Expr, str], form: Form = PLAIN) -> exp.Select:
         """Build the SELECT that reads ``outputs`` from the rows and applies the clauses in ``form``."""
-        columns = [named(rows.place(name), new) for name, new in outputs.items()]
-        select = rows.select(columns or [named(exp.Literal.number(1), "one")])
+        columns = [build_alias(rows.place(name), new) for name, new in outputs.items()]
+        select = rows.select(columns or [build_alias(exp.Literal.number(1), "one")])
         if form.group:
             select.set("group", exp.Group(expressions=[rows.place(key) for key in form.group]))
         if form.distinct:
@@ -110,11 +115,11 @@ class StageWriter:
             select.set("offset", exp.Offset(expression=exp.Literal.number(form.offset)))
         return select
 
-    def nested(self, rows: Rows, names: Iterable[Expr], form: Form = PLAIN) -> Rows:
+    def nest(self, rows: Rows, names: Iterable[Expr], form: Form = PLAIN) -> Rows:
         """Wrap the rows in a subquery that selects ``names``, within the same stage."""
-        outputs = _columns(names)
-        made = self.relation(self.written(rows, outputs, form), outputs, rows.inputs, SINGLE, rows.count)
-        spread = rows.spread.moved({rows.place(name): made.places[name] for name in outputs})
+        outputs = _name_columns(names)
+        made = self.relation(self.build_select(rows, outputs, form), outputs, rows.inputs, SINGLE, rows.count)
+        spread = rows.spread.rename_keys({rows.place(name): made.places[name] for name in outputs})
         operators = charge_select(rows, outputs, form).operators
         return replace(made, spread=spread, statistics=rows.statistics, skew=rows.skew, operators=operators)
 
@@ -155,9 +160,9 @@ class StageWriter:
         - `form`: the stage's grouping, order or limit. With a grouping, `later` lists the output columns.
         - `count`: the estimated number of rows, if it differs from the estimate in `rows`.
         """
-        if not form and (passed := self._passed_on(rows, by, exchange, single=single)):
+        if not form and (passed := self._reuse_output(rows, by, exchange, single=single)):
             return passed
-        outputs = _columns([*by, *(rows.needed(later) if form.group is None else later)])
+        outputs = _name_columns([*by, *(rows.find_needed(later) if form.group is None else later)])
         count = rows.count if count is None else count
         skew = shuffle_skew(rows, by)
         rows = charge_select(rows, outputs, form)
@@ -165,17 +170,19 @@ class StageWriter:
         if form:
             partial_groups = group_sizes(rows, by) if form.limit is None else ((max(1.0, count), rows.count),)
             # Each instance aggregates or limits its own rows first, so that a frequent key is sent like any other.
-            skew = aggregated(skew, rows.count)
-            rows = replace(rows, statistics=grouped_statistics(rows, by), skew=aggregated(rows.skew, rows.count, count))
+            skew = aggregate_classes(skew, rows.count)
+            rows = replace(
+                rows, statistics=estimate_group_statistics(rows, by), skew=aggregate_classes(rows.skew, rows.count, count)
+            )
         if form.group or form.distinct:
             rows = rows.with_operators(Operator("hash_insert", RowCount(count, rows.skew)))
-        draft = self.end(self.written(rows, outputs, form), rows, outputs, count)
+        draft = self.end(self.build_select(rows, outputs, form), rows, outputs, count)
         draft.partial_groups = partial_groups
         draft.shuffle_skew = skew
         draft.shuffle_by = tuple(outputs[key] for key in by)
         places: dict[Expr, Expr] = {name: column(new, draft.name) for name, new in outputs.items()}
         if exchange == "one-to-one":
-            spread = rows.spread.moved({rows.place(name): place for name, place in places.items()})
+            spread = rows.spread.rename_keys({rows.place(name): place for name, place in places.items()})
         else:
             spread = SINGLE if single else Spread(keys=tuple(frozenset([places[key]]) for key in by))
         return Rows(
@@ -184,13 +191,13 @@ class StageWriter:
             places,
             spread,
             draft.count,
-            known_statistics(outputs, rows.statistics),
+            derive_statistics(outputs, rows.statistics),
             skew=rows.skew if exchange == "one-to-one" else skew,
         )
 
     def end(self, query: exp.Query, rows: Rows, outputs: dict[Expr, str], count: float) -> Draft:
         """Append and return a draft stage whose SQL is ``query``."""
-        statistics = {outputs[name]: known for name, known in known_statistics(outputs, rows.statistics).items()}
+        statistics = {outputs[name]: known for name, known in derive_statistics(outputs, rows.statistics).items()}
         name = f"s{len(self.drafts) + 1}"
         self.drafts.append(
             Draft(
@@ -206,7 +213,7 @@ class StageWriter:
         )
         return self.drafts[-1]
 
-    def _passed_on(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
+    def _reuse_output(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
         """Reuse the previous stage's output directly instead of adding a stage; None if that is impossible."""
         item = rows.inputs[0] if rows.is_plain and isinstance(rows.relation, exp.Table) else None
         if not isinstance(item, StageInput) or rows.operators:
@@ -226,7 +233,7 @@ class StageWriter:
         )
 
 
-def _columns(names: Iterable[Expr]) -> dict[Expr, str]:
+def _name_columns(names: Iterable[Expr]) -> dict[Expr, str]:
     """Assign each expression a unique output column name: its own name or node kind, numbered on a collision."""
     outputs: dict[Expr, str] = {}
     taken: set[str] = set()

@@ -15,7 +15,7 @@ from feitian_sim.services.odps.sql.binding import bind
 from feitian_sim.services.odps.sql.catalogue import Column, PartitionSpec, TableSchema, TableStatistics
 from feitian_sim.services.odps.sql.dialect import MaxCompute
 from feitian_sim.services.odps.sql.engine import output_columns
-from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, rejection_reason, suggestion
+from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, rejection_reason, suggest_name
 from feitian_sim.services.odps.sql.syntax import MAX_COUNT, check_syntax, is_count, parse_count
 from feitian_sim.services.odps.sql.types import TYPE_NAMES, arrow_type
 
@@ -167,7 +167,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
     for part in filter(None, parts):
         for statement in _Reader(part, text, known).statements():
             statements.append(statement)
-            known.after(statement)
+            known.apply(statement)
     return statements
 
 
@@ -179,7 +179,7 @@ class ScriptCatalogue:
         self._changed: dict[str, TableSchema | None] = {}
         self._partitions: dict[str, tuple[PartitionSpec, ...]] = {}
 
-    def after(self, statement: Statement) -> None:
+    def apply(self, statement: Statement) -> None:
         """Update this catalogue with the tables or partitions that the statement creates or drops."""
         if isinstance(statement, CreateTable) and self.schema(statement.schema.name) is None:
             self._changed[statement.schema.name] = statement.schema
@@ -213,33 +213,33 @@ class _Reader:
         """Parse the tokens into one statement, or into several for FROM … INSERT … INSERT."""
         if self._take("EXPLAIN"):
             if self._word(1) in ("", "EXPLAIN"):
-                raise self._expected("a statement")
+                raise self._build_syntax_error("a statement")
             inner = _Reader(self._tokens[1:], self._text, self._catalogue).statements()
             return [Explain(statement) for statement in inner]
-        statement = self._short()
+        statement = self._parse_short_command()
         if statement is None:
-            return self._parsed()
+            return self._parse_statements()
         if self._at < len(self._tokens):
-            raise self._expected("the end of the statement")
+            raise self._build_syntax_error("the end of the statement")
         return [statement]
 
-    def _short(self) -> Statement | None:
+    def _parse_short_command(self) -> Statement | None:
         """Parse a short command (SHOW, DESC, SET or ALTER TABLE); return None for any other statement."""
         if self._take("SHOW"):
             if self._take("TABLES"):
                 return ShowTables()
             if self._take("PARTITIONS"):
-                return ShowPartitions(self._partitioned().name)
-            raise self._expected("TABLES or PARTITIONS")
+                return ShowPartitions(self._parse_partitioned_table().name)
+            raise self._build_syntax_error("TABLES or PARTITIONS")
         if self._take("DESC") or self._take("DESCRIBE"):
             if self._word(2):
                 _ = self._take("EXTENDED") or self._take("TABLE")
-            return Describe(self._table().name)
+            return Describe(self._parse_table().name)
         if self._take("SET"):
-            return self._flag()
+            return self._parse_flag()
         return self._alter() if self._take("ALTER", "TABLE") else None
 
-    def _flag(self) -> SetFlag:
+    def _parse_flag(self) -> SetFlag:
         text = self._text[self._tokens[0].end + 1 : self._tokens[-1].end + 1]
         found = re.fullmatch(r"""\s*([\w.:-]+)\s*=\s*(\S+|'[^']*'|"[^"]*")""", text)
         if found is None:
@@ -260,87 +260,87 @@ class _Reader:
         self._at += len(text)
         return True
 
-    def _expected(self, wanted: str) -> SqlError:
+    def _build_syntax_error(self, wanted: str) -> SqlError:
         token = self._tokens[min(self._at, len(self._tokens) - 1)]
         found = f", not {token.text}" if self._at < len(self._tokens) else ""
         return error_at(f"here {wanted} must come{found}", token, PARSE)
 
-    def _table(self) -> TableSchema:
+    def _parse_table(self) -> TableSchema:
         start = self._at
         if start >= len(self._tokens):
-            raise self._expected("the name of a table")
+            raise self._build_syntax_error("the name of a table")
         self._at += 1
         while self._word(self._at) == "." and self._word(self._at + 1):
             self._at += 2
         name = "".join(token.text for token in self._tokens[start : self._at]).lower()
         found = self._catalogue.schema(name)
         if found is None:
-            raise error_at(f"no table {name}{suggestion(name, self._catalogue.names())}", self._tokens[start], NO_TABLE)
+            raise error_at(f"no table {name}{suggest_name(name, self._catalogue.names())}", self._tokens[start], NO_TABLE)
         return found
 
-    def _partitioned(self) -> TableSchema:
+    def _parse_partitioned_table(self) -> TableSchema:
         at = self._at
-        found = self._table()
+        found = self._parse_table()
         if not found.partitioned_by:
             raise error_at(f"{found.name} is not partitioned", self._tokens[at])
         return found
 
     def _alter(self) -> Statement:
-        table = self._table()
+        table = self._parse_table()
         if self._take("SET", "LIFECYCLE"):
             days = parse_count(self._word(self._at))
             if days is None:
-                raise self._expected("a number of days")
+                raise self._build_syntax_error("a number of days")
             self._at += 1
             return SetLifecycle(table.name, days)
         if self._take("ADD"):
             lenient = self._take("IF", "NOT", "EXISTS")
-            return AddPartitions(table.name, self._partitions(table), lenient)
+            return AddPartitions(table.name, self._parse_partitions(table), lenient)
         if self._take("DROP"):
             lenient = self._take("IF", "EXISTS")
-            return DropPartitions(table.name, self._partitions(table), lenient)
-        raise self._expected("ADD PARTITION, DROP PARTITION or SET LIFECYCLE")
+            return DropPartitions(table.name, self._parse_partitions(table), lenient)
+        raise self._build_syntax_error("ADD PARTITION, DROP PARTITION or SET LIFECYCLE")
 
-    def _partitions(self, table: TableSchema) -> tuple[PartitionSpec, ...]:
+    def _parse_partitions(self, table: TableSchema) -> tuple[PartitionSpec, ...]:
         found: list[PartitionSpec] = []
         while not found or self._at < len(self._tokens):
             if found:
                 self._take(",")
             if not self._take("PARTITION", "("):
-                raise self._expected("PARTITION (column='value')")
+                raise self._build_syntax_error("PARTITION (column='value')")
             start = self._tokens[self._at - 2]
-            values = [self._partition_value()]
+            values = [self._parse_partition_value()]
             while self._take(","):
-                values.append(self._partition_value())
+                values.append(self._parse_partition_value())
             if not self._take(")"):
-                raise self._expected(", or )")
+                raise self._build_syntax_error(", or )")
             try:
-                found.append(_specification(table, values))
+                found.append(_check_partition_values(table, values))
             except SqlError as error:
                 raise error_at(error.message, start) from None
         return tuple(found)
 
-    def _partition_value(self) -> tuple[str, str]:
+    def _parse_partition_value(self) -> tuple[str, str]:
         if not self._word(self._at):
-            raise self._expected("the name of a partition column")
+            raise self._build_syntax_error("the name of a partition column")
         name = self._tokens[self._at].text.lower()
         self._at += 1
         if not self._take("="):
-            raise self._expected("=")
+            raise self._build_syntax_error("=")
         sign = "-" if self._take("-") else ""
         constants = (TokenType.NUMBER,) if sign else (TokenType.NUMBER, TokenType.STRING)
         if not self._word(self._at) or self._tokens[self._at].token_type not in constants:
-            raise self._expected("a string or a number")
+            raise self._build_syntax_error("a string or a number")
         self._at += 1
         return name, sign + self._tokens[self._at - 1].text
 
     # ---- what sqlglot reads
 
-    def _tree(self) -> exp.Expr:
+    def _parse_tree(self) -> exp.Expr:
         """Parse the statement with sqlglot, check that all its syntax is supported, and return the tree."""
         start = self._word(0).lower()
         if start not in (*_STARTS, "("):
-            raise self._no_statement(suggestion(start, _STARTS, cutoff=0.75))
+            raise self._build_statement_error(suggest_name(start, _STARTS, cutoff=0.75))
         depth = 0
         for token in self._tokens:
             depth += (token.token_type == TokenType.L_PAREN) - (token.token_type == TokenType.R_PAREN)
@@ -354,22 +354,22 @@ class _Reader:
             if str(first.get("description")).startswith("Required keyword"):
                 message = f"something is missing after {word!r}"
             else:
-                hint = "" if word.lower() in TYPE_NAMES else suggestion(word, TYPE_NAMES, cutoff=0.8)
+                hint = "" if word.lower() in TYPE_NAMES else suggest_name(word, TYPE_NAMES, cutoff=0.8)
                 message = f"{word!r} is not expected here{hint}"
             raise SqlError(message, line, max(1, end - max(len(word) - 1, 0)), PARSE) from None
         changes_table = isinstance(tree, exp.Create | exp.Drop) and tree.kind == "TABLE"
         if tree is None or not (changes_table or isinstance(tree, exp.Query | exp.Insert | exp.MultitableInserts)):
-            raise self._no_statement()
+            raise self._build_statement_error()
         _move_explode_to_view(tree)
         check_syntax(tree, self._tokens)
         return tree
 
-    def _no_statement(self, hint: str = "") -> SqlError:
+    def _build_statement_error(self, hint: str = "") -> SqlError:
         text = f"{self._word(0)} {self._word(1)}".strip()
         return error_at(f"{text} is no statement of this service{hint}", self._tokens[0], PARSE)
 
-    def _parsed(self) -> list[Statement]:
-        tree = self._tree()
+    def _parse_statements(self) -> list[Statement]:
+        tree = self._parse_tree()
         if isinstance(tree, exp.Query):
             return [self._query(tree)]
         if isinstance(tree, exp.MultitableInserts):
@@ -384,7 +384,7 @@ class _Reader:
             return [self._create(tree)]
         if not all(isinstance(table, exp.Table) for table in tree.args["tables"]):
             raise rejection_reason("DROP TABLE takes only the name of a table", tree, PARSE)
-        return [DropTable(self._named(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
+        return [DropTable(self._format_name(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
 
     def _query(self, tree: exp.Query) -> Query:
         bound = bind(tree, self._catalogue)
@@ -395,25 +395,25 @@ class _Reader:
         try:
             return Query(bound, output_columns(bound.sql("duckdb", unsupported_level=ErrorLevel.RAISE), tables))
         except UnsupportedError as error:
-            raise _placed(SqlError(str(error).partition("\n")[0]), tree) from None
+            raise _locate_error(SqlError(str(error).partition("\n")[0]), tree) from None
         except SqlError as error:
-            raise _placed(error, tree) from None
+            raise _locate_error(error, tree) from None
 
-    def _named(self, table: exp.Table) -> str:
+    def _format_name(self, table: exp.Table) -> str:
         return ".".join(part.name for part in table.parts).lower()
 
     def _schema(self, table: exp.Expr) -> TableSchema:
         if not isinstance(table, exp.Table):
             raise rejection_reason("here the name of a table must come", table, PARSE)
-        name = self._named(table)
+        name = self._format_name(table)
         schema = self._catalogue.schema(name)
         if schema is None:
-            raise rejection_reason(f"no table {name}{suggestion(name, self._catalogue.names())}", table, NO_TABLE)
+            raise rejection_reason(f"no table {name}{suggest_name(name, self._catalogue.names())}", table, NO_TABLE)
         return schema
 
     def _create(self, tree: exp.Create) -> CreateTable:
         table = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
-        if not isinstance(table, exp.Table) or not re.fullmatch(r"\w+", self._named(table)):
+        if not isinstance(table, exp.Table) or not re.fullmatch(r"\w+", self._format_name(table)):
             raise rejection_reason("the name of a new table has only letters, digits and _, and no project", tree.this)
         clauses: dict[type[exp.Expr], exp.Expr] = {}
         for item in tree.args["properties"].expressions if tree.args.get("properties") else ():
@@ -439,13 +439,13 @@ class _Reader:
             query = self._query(tree.expression)
             columns, partitioned_by = query.columns, ()
         else:
-            columns, partitioned_by = _columns(tree.this), _columns(partitioning.this) if partitioning else ()
+            columns, partitioned_by = _parse_columns(tree.this), _parse_columns(partitioning.this) if partitioning else ()
         for column in partitioned_by:
             if pa.types.is_nested(arrow_type(column.type)):
                 raise rejection_reason(f"partition column {column.name} cannot have the type {column.type}", partitioning)
         _check_unique([column.name for column in (*columns, *partitioned_by)], tree.this)
         lifecycle = int(clauses[exp.Property].args["value"].name) if exp.Property in clauses else None
-        schema = TableSchema(self._named(table), columns, partitioned_by, lifecycle)
+        schema = TableSchema(self._format_name(table), columns, partitioned_by, lifecycle)
         return CreateTable(schema, bool(tree.args.get("exists")), query)
 
     def _insert(self, tree: exp.Insert) -> Insert:
@@ -453,8 +453,8 @@ class _Reader:
         table = self._schema(target or tree)
         name = table.name
         partition = target.args.get("partition")
-        given = [_partition_item(item) for item in (partition.expressions if partition else ())]
-        specification = _specification(table, given, target) if partition or table.partitioned_by else None
+        given = [_parse_partition_item(item) for item in (partition.expressions if partition else ())]
+        specification = _check_partition_values(table, given, target) if partition or table.partitioned_by else None
         dynamic = [column for column, value in given if value is None]
         wanted = [*table.columns, *(column for column in table.partitioned_by if column.name in dynamic)]
         every = [column.name for column in wanted]
@@ -481,7 +481,7 @@ class _Reader:
         given_columns = listed if listed is not None else [c.name for c in wanted]
         for column in given_columns:
             if column not in every:
-                raise rejection_reason(f"no column {column} in {name}{suggestion(column, every)}", tree.this)
+                raise rejection_reason(f"no column {column} in {name}{suggest_name(column, every)}", tree.this)
         found = len(bind(source, self._catalogue).selects)
         if found != len(given_columns):
             raise rejection_reason(f"{name} takes {len(given_columns)} columns, the query gives {found}", target)
@@ -502,7 +502,7 @@ class _Reader:
         return Insert(name, self._query(rows), bool(tree.args.get("overwrite")), specification, tuple(dynamic))
 
 
-def _placed(error: SqlError, tree: exp.Expr) -> SqlError:
+def _locate_error(error: SqlError, tree: exp.Expr) -> SqlError:
     """Return an engine error positioned at the first column or function that its message mentions."""
     message = error.message.partition("Error: ")[2] or error.message
     if unknown := re.search(r"Function with name (\w+) does not exist", message):
@@ -532,7 +532,7 @@ def _check_unique(names: Sequence[str], node: exp.Expr | None) -> None:
         raise rejection_reason(f"column {twice[0]} is there twice", node)
 
 
-def _columns(schema: exp.Expr) -> tuple[Column, ...]:
+def _parse_columns(schema: exp.Expr) -> tuple[Column, ...]:
     columns = []
     for column in schema.expressions if isinstance(schema, exp.Schema) else [schema]:
         if not isinstance(column, exp.ColumnDef) or column.kind is None or not isinstance(column.this, exp.Identifier):
@@ -542,7 +542,7 @@ def _columns(schema: exp.Expr) -> tuple[Column, ...]:
     return tuple(columns)
 
 
-def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
+def _parse_partition_item(item: exp.Expr) -> tuple[str, str | None]:
     """Parse an item of INSERT's PARTITION clause into (column, value); the value is None if it is dynamic."""
     column, value = (item.this, item.expression) if isinstance(item, exp.EQ) else (item, None)
     sign = "-" if isinstance(value, exp.Neg) and value.is_number else ""
@@ -552,7 +552,7 @@ def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
     return column.name.lower(), None if constant is None else sign + constant.name
 
 
-def _specification(
+def _check_partition_values(
     table: TableSchema, given: Sequence[tuple[str, str | None]], node: exp.Expr | None = None
 ) -> PartitionSpec:
     """Validate the given partition values, and return the static ones in the table's column order.
@@ -564,7 +564,7 @@ def _specification(
         raise rejection_reason(f"{table.name} is not partitioned", node)
     for name in values:
         if name not in names:
-            message = f"{table.name} is not partitioned by {name}, but by {', '.join(names)}{suggestion(name, names)}"
+            message = f"{table.name} is not partitioned by {name}, but by {', '.join(names)}{suggest_name(name, names)}"
             raise rejection_reason(message, node)
     _check_unique([name for name, _ in given], node)
     if missing := [name for name in names if name not in values]:

@@ -14,7 +14,7 @@ from sqlglot import exp
 from sqlglot.errors import ErrorLevel
 
 from feitian_sim.services.odps.sql.dialect import ARITY, MaxCompute, arity_error
-from feitian_sim.services.odps.sql.errors import SqlError, error_at, rejection_reason, suggestion
+from feitian_sim.services.odps.sql.errors import SqlError, error_at, rejection_reason, suggest_name
 from feitian_sim.services.odps.sql.types import TYPE_NAMES, is_supported
 
 if TYPE_CHECKING:
@@ -171,20 +171,20 @@ def check_syntax(tree: Expr, tokens: Sequence[Token] = ()) -> None:
     while stack:
         node, depth = stack.pop()
         if depth > MAX_DEPTH:
-            raise _error(f"the statement is nested more than {MAX_DEPTH} levels deep", node, (), "")
+            raise _build_error(f"the statement is nested more than {MAX_DEPTH} levels deep", node, (), "")
         if type(node) not in ALLOWED:
-            raise _unsupported(node, tokens)
+            raise _build_unsupported_error(node, tokens)
         for key, value in node.args.items():
             if key not in ALLOWED[type(node)] and value is not None and value is not False and value != []:
                 first = value[0] if isinstance(value, list) else value
                 if isinstance(first, exp.Expr):
-                    raise _unsupported(first, tokens, " here" if type(first) in ALLOWED else "")
+                    raise _build_unsupported_error(first, tokens, " here" if type(first) in ALLOWED else "")
                 word = (first if isinstance(first, str) else key.strip("_").replace("_", " ")).upper()
-                raise _error(f"{word} is not supported in {node.key.upper()}", node, tokens, word)
+                raise _build_error(f"{word} is not supported in {node.key.upper()}", node, tokens, word)
         if node is not tree and not isinstance(node.parent, _PARENTS.get(type(node), exp.Expr)):
-            raise _unsupported(node, tokens, " here")
-        if message := _violation(node):
-            raise _error(message, node, tokens, _text(node))
+            raise _build_unsupported_error(node, tokens, " here")
+        if message := _find_violation(node):
+            raise _build_error(message, node, tokens, _abbreviate(node))
         if not isinstance(node, exp.Hint):
             stack.extend((child, depth + 1) for child in node.iter_expressions(reverse=True))
 
@@ -199,7 +199,7 @@ def parse_count(text: str) -> int | None:
     return int(text) if re.fullmatch(r"[0-9]{1,10}", text) and int(text) <= MAX_COUNT else None
 
 
-def _violation(node: Expr) -> str | None:
+def _find_violation(node: Expr) -> str | None:
     """Return why a node of an allowed type is used in an unsupported way, or None if it is fine."""
     if isinstance(node, _LISTS) and not node.expressions:
         return f"the list of {node.key.upper()} is empty"
@@ -215,19 +215,19 @@ def _violation(node: Expr) -> str | None:
         case exp.Join():
             return _join_violation(node)
         case exp.Table():
-            return _table_violation(node)
+            return _find_table_violation(node)
         case exp.Hint():
             for hint in node.expressions:
                 name = hint if isinstance(hint, str) else hint.name
                 if name.lower() not in _HINTS:
-                    return f"no hint {name}{suggestion(name, _HINTS)}"
+                    return f"no hint {name}{suggest_name(name, _HINTS)}"
                 if not isinstance(hint, exp.Anonymous) or not hint.expressions:
                     return f"{name} needs the names of tables"
         case exp.Lateral():
             if not node.args.get("view"):
                 return "LATERAL is supported only as LATERAL VIEW"
             if not isinstance(node.this, exp.Explode):
-                return f"LATERAL VIEW supports explode and posexplode, not {_text(node.this)}"
+                return f"LATERAL VIEW supports explode and posexplode, not {_abbreviate(node.this)}"
             if not node.alias or not node.alias_column_names:
                 return "LATERAL VIEW needs names for itself and its columns: LATERAL VIEW explode(list) v AS item"
         case exp.Limit() | exp.Offset() if not is_count(node.expression):
@@ -239,9 +239,9 @@ def _violation(node: Expr) -> str | None:
         case exp.Values() if len({len(row.expressions) for row in node.expressions}) > 1:
             return "the rows of VALUES differ in length"
         case exp.TableAlias() if node.columns:
-            return _column_list_violation(node)
+            return _find_column_list_violation(node)
         case exp.Column() if node.is_star and not isinstance(node.parent, exp.Select):
-            return f"{_text(node)} is supported only in the list of SELECT"
+            return f"{_abbreviate(node)} is supported only in the list of SELECT"
         case exp.Distinct() if isinstance(node.parent, exp.AggFunc | exp.Anonymous):
             if not node.expressions or (len(node.expressions) > 1 and not isinstance(node.parent, exp.Count)):
                 return "DISTINCT takes one value here"
@@ -249,8 +249,8 @@ def _violation(node: Expr) -> str | None:
             if not re.fullmatch(r"(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?", node.name) or not isfinite(float(node.name)):
                 return f"{node.name} is not a valid number"
         case exp.DataType() if not is_supported(node):
-            name = str(getattr(node.this, "value", node.this)) if not node.expressions else _text(node)
-            return f"type {name} is not supported{suggestion(name, TYPE_NAMES)}"
+            name = str(getattr(node.this, "value", node.this)) if not node.expressions else _abbreviate(node)
+            return f"type {name} is not supported{suggest_name(name, TYPE_NAMES)}"
         case exp.Rand() if not node.find_ancestor(exp.Distribute, exp.Cluster, exp.Sort):
             return f"rand() {_NOT_REPEATABLE}"
     return None
@@ -261,7 +261,7 @@ def _call_violation(call: exp.Anonymous) -> str | None:
     if name in ("UUID", "RANDN"):
         return f"{name.lower()}() {_NOT_REPEATABLE}"
     if name not in ARITY:
-        return f"no function {name.lower()}{suggestion(name, map(str.lower, ARITY))}"
+        return f"no function {name.lower()}{suggest_name(name, map(str.lower, ARITY))}"
     if name != "WM_CONCAT" and any(isinstance(argument, exp.Distinct) for argument in call.expressions):
         return f"{name.lower()} does not take DISTINCT"
     return arity_error(name, len(call.expressions))
@@ -291,18 +291,18 @@ def _join_violation(join: exp.Join) -> str | None:
     return None
 
 
-def _table_violation(table: exp.Table) -> str | None:
+def _find_table_violation(table: exp.Table) -> str | None:
     if not isinstance(table.this, exp.Identifier):
-        return f"a function gives no table: {_text(table)}"
+        return f"a function gives no table: {_abbreviate(table)}"
     owner = table.parent.parent if isinstance(table.parent, exp.Schema) else table.parent
     if table.args.get("partition") and not isinstance(owner, exp.Insert):
         return "PARTITION is supported only for the target of INSERT; select partitions with WHERE"
     if not isinstance(owner, _RELATIONS) and (table.args.get("alias") or table.args.get("joins")):
-        return f"only the name of a table is supported here, not {_text(table)}"
+        return f"only the name of a table is supported here, not {_abbreviate(table)}"
     return None
 
 
-def _column_list_violation(alias: exp.TableAlias) -> str | None:
+def _find_column_list_violation(alias: exp.TableAlias) -> str | None:
     relation, names = alias.parent, [column.name.lower() for column in alias.columns]
     if isinstance(relation, exp.Table):
         return "the columns of a table cannot be renamed in its alias; use a subquery"
@@ -318,7 +318,7 @@ def _column_list_violation(alias: exp.TableAlias) -> str | None:
     return f"{alias.name} has {count} columns, {len(names)} are named" if count != len(names) else None
 
 
-def _text(node: Expr) -> str:
+def _abbreviate(node: Expr) -> str:
     """The start of the node's SQL, for messages."""
     if max(part.depth for part in node.walk()) > MAX_DEPTH:
         return node.key.upper()
@@ -326,13 +326,13 @@ def _text(node: Expr) -> str:
     return (text if len(text) <= 60 else f"{text[:57]}...") or node.key.upper()
 
 
-def _unsupported(node: Expr, tokens: Sequence[Token], place: str = "") -> SqlError:
+def _build_unsupported_error(node: Expr, tokens: Sequence[Token], place: str = "") -> SqlError:
     if isinstance(node, exp.TableSample):
-        return _error(f"TABLESAMPLE {_NOT_REPEATABLE}", node, tokens, "TABLESAMPLE")
+        return _build_error(f"TABLESAMPLE {_NOT_REPEATABLE}", node, tokens, "TABLESAMPLE")
     # Not the node's SQL: sqlglot cannot write every node in this dialect.
     words = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", re.sub(r"(Property|ColumnConstraint)$", "", type(node).__name__)).upper()
     words = _KEYWORDS.get(type(node), words) or "PROPERTY"
-    return _error(f"{words} is not supported{place}", node, tokens, words)
+    return _build_error(f"{words} is not supported{place}", node, tokens, words)
 
 
 #: How nodes are written in SQL, where the name of their class does not say so.
@@ -353,7 +353,7 @@ _KEYWORDS: dict[type[Expr], str] = {
 }
 
 
-def _error(message: str, node: Expr, tokens: Sequence[Token], text: str) -> SqlError:
+def _build_error(message: str, node: Expr, tokens: Sequence[Token], text: str) -> SqlError:
     """Build an SqlError positioned at the first keyword of ``text``, or else at the nearest name or constant."""
     around: Expr | None = node
     error = rejection_reason(message, node)

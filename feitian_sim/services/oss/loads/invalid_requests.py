@@ -44,7 +44,7 @@ class OssTenant(Tenant):
         """See :class:`Tenant`."""
         self._cell.when_ready(then)
 
-    def _new_bucket(self) -> Generator[Any, Any, str]:
+    def _create_bucket(self) -> Generator[Any, Any, str]:
         self._buckets.append(bucket := self.new_name())
         yield from self._client.create_bucket(bucket)
         return bucket
@@ -55,7 +55,7 @@ class OssTenant(Tenant):
         Each attempt uses a new bucket, since a failed write may still take effect later.
         """
         client = self._client
-        self._bucket = bucket = yield from self._new_bucket()
+        self._bucket = bucket = yield from self._create_bucket()
         yield from client.put(bucket, _DELETED, _RIGHT)
         yield from client.set_versioning(bucket, "Enabled")
         yield from client.delete(bucket, _DELETED)
@@ -143,7 +143,7 @@ class OssTenant(Tenant):
 
     def _write_while_deleted(self) -> Steps:
         """Write to a bucket while it is being deleted; the write and the deletion must not both succeed."""
-        bucket = yield from self._new_bucket()
+        bucket = yield from self._create_bucket()
         deletion = self.sim.process(error_of(self._client.delete_bucket(bucket)))
         yield self.sim.timeout(self._cell.config.bucket_cache_ttl // 2)
         yield from self._client.put(bucket, _THERE, _WRONG)

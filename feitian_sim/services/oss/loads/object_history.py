@@ -112,7 +112,7 @@ class ObjectHistory(HistoryOfSteps):
             if error is None or error.code == BUCKET_ALREADY_EXISTS:
                 if not self.config.ratios.copy_:
                     return
-                if (yield from error_of(client.put(self.name, _ORIGIN, self._content(_COPIED)))) is None:
+                if (yield from error_of(client.put(self.name, _ORIGIN, self._make_content(_COPIED)))) is None:
                     return
             yield self._sim.timeout(AGAIN_NS)
 
@@ -164,16 +164,18 @@ class ObjectHistory(HistoryOfSteps):
                 return found
             case "part":
                 start, end = self.config.object_size // 4, self.config.object_size // 2
-                return self._reported((yield from objects.get(bucket, key, start, end)).content, start, end)
+                return self._identify_content((yield from objects.get(bucket, key, start, end)).content, start, end)
             case "head":
                 info = yield from objects.head(bucket, key)
                 return self._values.get(info.etag, info.etag)
             case "list" | "browse":
                 return " ".join((yield from self._list(objects, "", _DELIMITER if wish.op == "browse" else "")))
             case "version":
-                return (yield from self._newest(objects, key))
+                return (yield from self._read_newest(objects, key))
             case "prune":
-                older = [info.version for info in (yield from self._versions(objects, key))[1:] if info.version != NULL]
+                older = [
+                    info.version for info in (yield from self._list_versions(objects, key))[1:] if info.version != NULL
+                ]
                 if older:
                     self._pruned[older[-1]] = None
                     deletion = PlannedOperation("delete", f"{key}@{older[-1]}", "")
@@ -183,9 +185,9 @@ class ObjectHistory(HistoryOfSteps):
             case "toggle":
                 yield from objects.set_versioning(bucket, "Enabled" if value == "Enabled" else "Suspended")
             case "swap":
-                yield from objects.put(bucket, key, self._content(value), self._unchanged(before))
+                yield from objects.put(bucket, key, self._make_content(value), self._build_match_condition(before))
             case "remove":
-                yield from objects.delete(bucket, key, conditions=self._unchanged(value))
+                yield from objects.delete(bucket, key, conditions=self._build_match_condition(value))
             case "purge":
                 _, code = yield from objects.delete_many(bucket, [_ABSENT, key])
                 if code:
@@ -202,13 +204,13 @@ class ObjectHistory(HistoryOfSteps):
                 yield from self._give_up(objects, key)
             case _:
                 conditions = Conditions(if_none_match="*") if wish.op == "insert" else None
-                yield from objects.put(bucket, key, self._content(value), conditions)
+                yield from objects.put(bucket, key, self._make_content(value), conditions)
         return ""
 
     def _get(self, client: ObjectClient, bucket: str, key: str, version: str = "") -> Generator[Any, Any, str]:
-        return self._reported((yield from client.get(bucket, key, version=version)).content)
+        return self._identify_content((yield from client.get(bucket, key, version=version)).content)
 
-    def _versions(self, client: ObjectClient, key: str) -> Generator[Any, Any, list[ObjectInfo]]:
+    def _list_versions(self, client: ObjectClient, key: str) -> Generator[Any, Any, list[ObjectInfo]]:
         """List an object's versions. From then on, each is a key of its own in the history: it must stay until pruned."""
         versions = [info for info in (yield from client.list_versions(self.name, key)).objects if info.key == key]
         for info in versions:
@@ -218,9 +220,9 @@ class ObjectHistory(HistoryOfSteps):
                 yield from self._recorded(PlannedOperation("put", name, self._values.get(info.etag, info.etag)))
         return versions
 
-    def _newest(self, client: ObjectClient, key: str) -> Generator[Any, Any, str]:
+    def _read_newest(self, client: ObjectClient, key: str) -> Generator[Any, Any, str]:
         """Read the newest version in the list of versions, by its id."""
-        while (versions := (yield from self._versions(client, key))) and not versions[0].is_marker:
+        while (versions := (yield from self._list_versions(client, key))) and not versions[0].is_marker:
             try:
                 return (yield from self._get(client, self.name, key, versions[0].version))
             except OssError as error:
@@ -246,7 +248,7 @@ class ObjectHistory(HistoryOfSteps):
             raise deletion.value
         yield from client.create_bucket(bucket)
         name = f"{bucket}/{key}"
-        put = partial(client.put, bucket, key, self._content(value))
+        put = partial(client.put, bucket, key, self._make_content(value))
         yield from self._confirmed(PlannedOperation("put", name, value), put)
         self._others[name] = read
         yield from self._confirmed(PlannedOperation("get", name, ""), read)
@@ -264,12 +266,12 @@ class ObjectHistory(HistoryOfSteps):
             if not after:
                 return found
 
-    def _content(self, value: str) -> Content:
+    def _make_content(self, value: str) -> Content:
         content = content_of(value, self.config.object_size)
         self._values[self._clients[0].etag_after_put(content)] = value
         return content
 
-    def _unchanged(self, value: str) -> Conditions:
+    def _build_match_condition(self, value: str) -> Conditions:
         """Return the condition that an object has this value. It never holds for a value that no client wrote."""
         return Conditions(if_match=next((etag for etag, known in self._values.items() if known == value), "none"))
 
@@ -279,7 +281,7 @@ class ObjectHistory(HistoryOfSteps):
         if crc32(value.encode()) % 2:
             yield from self._upload(client, source, value, "upload")
         else:
-            yield from client.put(self.name, source, self._content(value))
+            yield from client.put(self.name, source, self._make_content(value))
         yield from client.copy((self.name, source), self.name, key)
         yield from error_of(client.delete(self.name, source))
 
@@ -326,7 +328,7 @@ class ObjectHistory(HistoryOfSteps):
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
         return (yield from error_of(client.abort_upload(self.name, key, upload)))
 
-    def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
+    def _identify_content(self, content: Content, start: int = 0, end: int | None = None) -> str:
         """Return the value of the write that produced ``content``, or its byte ranges if it is torn or partial.
 
         ``start`` and ``end``: the byte range that was read; by default the whole object.

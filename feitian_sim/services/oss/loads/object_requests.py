@@ -162,18 +162,18 @@ def cosbench_mix(path: Path) -> Mix:
             account.drop(f"{op} is no operation on an object")
             continue
         account.kept += 1
-        ranges = _ranges(path, config)
+        ranges = _parse_ranges(path, config)
         choices.append(Choice(_OPS[op], float(ratio), ranges["containers"], ranges.get("objects", range(1, 2))))
     if not choices:
         raise ScenarioError(f"{path}: there are no operations on objects in it")
-    there = _ranges(path, prepare[1])
-    size = next((found for config in (prepare[1], text) if (found := _size(config)) is not None), None)
+    there = _parse_ranges(path, prepare[1])
+    size = next((found for config in (prepare[1], text) if (found := _parse_size(config)) is not None), None)
     if size is None:
         raise ScenarioError(f"{path}: no size of objects is in it: sizes=c(64)KB or sizes=u(1,64)KB is needed")
     return Mix(choices, (there["containers"], there["objects"]), size, UniformPopularity(kind="uniform"), account)
 
 
-def _ranges(path: Path, config: str) -> Mapping[str, range]:
+def _parse_ranges(path: Path, config: str) -> Mapping[str, range]:
     found = {}
     for what, first, last, only in _RANGE.findall(config):
         found[what] = range(int(first or only), int(last or only) + 1)
@@ -182,7 +182,7 @@ def _ranges(path: Path, config: str) -> Mapping[str, range]:
     return found
 
 
-def _size(config: str) -> Any:
+def _parse_size(config: str) -> Any:
     match = _SIZE.search(config)
     if match is None:
         return None

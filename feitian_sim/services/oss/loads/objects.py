@@ -175,7 +175,7 @@ class ObjectProcesses:
             self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", op, value))
         outcome, result, code = "ok", "", ""
         try:
-            result = yield from _executed(client, bucket, request, content)
+            result = yield from _execute_request(client, bucket, request, content)
         except OssError as error:
             if error.code not in (NO_SUCH_KEY, NOT_MODIFIED):
                 code = error.code
@@ -185,7 +185,7 @@ class ObjectProcesses:
         return code
 
 
-def _executed(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
+def _execute_request(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
     """Execute a request; return the content's entity tag for a full get, and otherwise an empty string."""
     key = request.key
     match request.op:
@@ -272,13 +272,13 @@ class ObjectTrace:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._processes.start, lambda: self._next(self._sim.now))
+        self._sim.call_at(self.config.start, self._processes.start, lambda: self._schedule_request(self._sim.now))
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
         return []
 
-    def _next(self, start_ns: int) -> None:
+    def _schedule_request(self, start_ns: int) -> None:
         """Schedule the next request of the log."""
         if self._started < len(self._requests):
             after_ns, request = self._requests[self._started]
@@ -288,11 +288,11 @@ class ObjectTrace:
         client = self._processes.client(self._started)
         self._started += 1
         self._sim.process(
-            _execute_and_emit(self._processes.operation(client, request), partial(self._over, self._sim.now))
+            _execute_and_emit(self._processes.operation(client, request), partial(self._on_request_ended, self._sim.now))
         )
-        self._next(start_ns)
+        self._schedule_request(start_ns)
 
-    def _over(self, started_ns: int, _: bool) -> None:
+    def _on_request_ended(self, started_ns: int, _: bool) -> None:
         self._ended += 1
         self._lasted_ns += self._sim.now - started_ns
         self._completion.check()

@@ -143,14 +143,16 @@ class TableHistory(HistoryOfSteps):
                 return " ".join(f"{key[1]!s}={_value(row)}" for key, row in rows)
             case "fetch":
                 keys = [tuple(key.split("/")) for key in wish.argument.split()]
-                return _listed(zip(keys, (yield from tables.get_batch(table, keys, ("value", "filling"))), strict=True))
+                return _format_rows(
+                    zip(keys, (yield from tables.get_batch(table, keys, ("value", "filling"))), strict=True)
+                )
             case "sweep":
                 rows = page = yield from tables.scan(table, (), (), limit=_PAGE)
                 while len(page) == _PAGE:
                     last = page[-1][0]
                     page = yield from tables.scan(table, (last[0], f"{last[1]!s} "), (), limit=_PAGE)
                     rows = rows + page
-                return _listed(rows)
+                return _format_rows(rows)
             case "remove":
                 yield from tables.delete(table, (group, name), Condition(equals=(("value", value),)))
             case "touch":
@@ -193,7 +195,7 @@ class TableHistory(HistoryOfSteps):
         return {"value": value, "filling": Blob(value.encode(), self.config.row_size)}
 
 
-def _listed(rows: Iterable[tuple[Key, Row | None]]) -> str:
+def _format_rows(rows: Iterable[tuple[Key, Row | None]]) -> str:
     return " ".join(f"{key[0]!s}/{key[1]!s}={_value(row)}" for key, row in rows if row is not None)
 
 

@@ -160,10 +160,10 @@ class YcsbClients:
         op = self._ops[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
         now_ns = self._sim.now
         unfinished = self._sim.unfinished.start(now_ns, TableOperation.kind, op, self.name)
-        done = partial(self._ended, op, now_ns, unfinished, ended)
+        done = partial(self._on_operation_ended, op, now_ns, unfinished, ended)
         if op == "insert":
             number, self._next_record = self._next_record, self._next_record + 1
-            self._put(worker, self._names[number], partial(self._inserted, number, done))
+            self._put(worker, self._names[number], partial(self._on_inserted, number, done))
             return
         if self._ranges is None:
             name = self._names[self._chooser.choose(draws, self._count)]
@@ -178,13 +178,13 @@ class YcsbClients:
         else:
             self._scan(worker, name, draws, done)
 
-    def _ended(self, op: str, start_ns: int, unfinished: int, ended: Ended, result: Any) -> None:
+    def _on_operation_ended(self, op: str, start_ns: int, unfinished: int, ended: Ended, result: Any) -> None:
         error = _error(result)
         self._sim.emit(TableOperation(self.name, op, start_ns, error))
         self._sim.unfinished.end(unfinished)
         ended(not error)
 
-    def _inserted(self, number: int, done: Done, result: Any) -> None:
+    def _on_inserted(self, number: int, done: Done, result: Any) -> None:
         """Handle a finished insert. A record becomes selectable once its insert and all earlier inserts have ended."""
         self._inserted_early[number] = None
         while self._count in self._inserted_early:
@@ -201,7 +201,7 @@ class YcsbClients:
     def _read(self, worker: int, name: str, draws: Stream, done: Done) -> None:
         columns = () if self._properties.readallfields else (draws.choice(self._fields),)
         if self._is_checked:
-            done = self._invoked(worker, "get", name, columns, done)
+            done = self._record_invocation(worker, "get", name, columns, done)
         self._rows[worker % len(self._rows)].read(self.config.table, ((name,),), done, columns)
 
     def _scan(self, worker: int, name: str, draws: Stream, done: Done) -> None:
@@ -210,20 +210,20 @@ class YcsbClients:
         if self._ranges is not None:
             self._ranges.skip(worker % self.config.processes, limit - 1)
         if self._is_checked:
-            done = self._invoked(worker, "scan", name, (limit,), done)
+            done = self._record_invocation(worker, "scan", name, (limit,), done)
         self._rows[worker % len(self._rows)].scan(self.config.table, (name,), (), done, limit=limit)
 
     def _update(self, worker: int, name: str, draws: Stream, done: Done) -> None:
         cell = self._new_cell()
         row = self._row(cell) if self._properties.writeallfields else {draws.choice(self._fields): cell}
         if self._is_checked:
-            done = self._invoked(worker, "update", name, row, done)
+            done = self._record_invocation(worker, "update", name, row, done)
         self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("update", (name,), row),), done)
 
     def _put(self, worker: int, name: str, done: Done) -> None:
         row = self._row(self._new_cell())
         if self._is_checked:
-            done = self._invoked(worker, "put", name, row, done)
+            done = self._record_invocation(worker, "put", name, row, done)
         self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("put", (name,), row),), done)
 
     def _new_cell(self) -> Blob:
@@ -235,15 +235,17 @@ class YcsbClients:
 
     # For checkers
 
-    def _invoked(self, worker: int, op: str, name: str, requested: Row | tuple[str | int, ...], done: Done) -> Done:
+    def _record_invocation(
+        self, worker: int, op: str, name: str, requested: Row | tuple[str | int, ...], done: Done
+    ) -> Done:
         """Record a request's start in the history; return a callback that records its result."""
         client, number = f"{self.name}-{worker}", self._requests
         self._requests += 1
         argument = _as_text(requested) if isinstance(requested, Mapping) else " ".join(map(str, requested))
         self._sim.emit(Invoked("ots", self.name, client, number, name, op, argument))
-        return partial(self._returned, client, number, op, done)
+        return partial(self._record_result, client, number, op, done)
 
-    def _returned(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
+    def _record_result(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
         error = _error(result)
         if error:
             outcome = "unknown" if error in TRANSIENT and op in ("update", "put") else "fail"

@@ -53,7 +53,7 @@ class _Fetch:
         self._done = done
         self._is_read = True
 
-    def loaded(self, found: Blocks | None) -> None:
+    def on_loaded(self, found: Blocks | None) -> None:
         """Handle a finished block read. ``found`` is None if the read failed."""
         self._left -= 1
         if found is None:
@@ -188,7 +188,7 @@ class BlockReader:
         except PanguError:
             found = None
         for waiting in self._loading.pop((file.name, first, missing.count)):
-            waiting.loaded(found)
+            waiting.on_loaded(found)
 
     def load_index(self, file: FileMeta, pangu: PanguClient) -> Generator[Any, Any, FileIndex]:
         """Return a file's index, reading it from Pangu if it is not in memory."""
@@ -203,7 +203,7 @@ class BlockReader:
             yield from pangu.read_file(path, 0, min(size_bytes, file.blocks_bytes))
         else:
             (extent,) = yield from pangu.read_records(path, file.blocks_bytes, file.index_bytes)
-            index = WrittenIndex.decoded(extent.value)
+            index = WrittenIndex.decode(extent.value)
         self.indexes[file.name] = index
         return index
 

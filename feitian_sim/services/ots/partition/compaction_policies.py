@@ -73,7 +73,7 @@ class LevelledCompaction(CompactionPolicy):
         """Choose a compaction: level 0 first, then the level that is fullest relative to its target size."""
         newest = [file for file in files if not file.level]
         if len(newest) >= self.level0_files:
-            return _into_next(newest, files)
+            return _merge_into_next_level(newest, files)
         levels: dict[int, list[FileMeta]] = {}
         for file in files:
             if file.level:
@@ -84,10 +84,10 @@ class LevelledCompaction(CompactionPolicy):
             if fill > maximum:
                 fullest, maximum = level, fill
         if fullest:
-            return _into_next([_cheapest(levels[fullest], levels.get(fullest + 1, ()))], files)
-        return _only_own(files) or self._deletions(files)
+            return _merge_into_next_level([_find_least_overlapping(levels[fullest], levels.get(fullest + 1, ()))], files)
+        return _choose_foreign_row_cleanup(files) or self._choose_by_deletions(files)
 
-    def _deletions(self, files: Files) -> Compaction | None:
+    def _choose_by_deletions(self, files: Files) -> Compaction | None:
         """Choose a compaction for a file in which at least half of the entries are deletion markers.
 
         The markers move down a level, or are dropped if no older data exists, as with CompactOnDeletionCollector of
@@ -98,7 +98,9 @@ class LevelledCompaction(CompactionPolicy):
                 continue
             if not any(other.age > file.age and other.overlaps(file.low, file.high) for other in files):
                 return Compaction((file,), file.level, file.run)
-            return _into_next([other for other in files if not other.level] if not file.level else [file], files)
+            return _merge_into_next_level(
+                [other for other in files if not other.level] if not file.level else [file], files
+            )
         return None
 
     def level_of(self, size_bytes: int) -> int:
@@ -140,7 +142,7 @@ class TieredCompaction(CompactionPolicy):
         if files and 2 * sum([file.deletions for file in files]) >= sum([file.rows for file in files]):
             oldest = max(files, key=lambda file: file.age)
             return Compaction(tuple(files), oldest.level, oldest.run)
-        return _only_own(files)
+        return _choose_foreign_row_cleanup(files)
 
     def level_of(self, size_bytes: int) -> int:
         """Return the level whose sorted runs have about this size."""
@@ -160,7 +162,7 @@ def compaction_from(value: str | Mapping[str, Any] | CompactionPolicy) -> Compac
     return policy_from(value, POLICIES, "compaction policy")
 
 
-def _into_next(chosen: Files, files: Files) -> Compaction:
+def _merge_into_next_level(chosen: Files, files: Files) -> Compaction:
     """Return a compaction that merges ``chosen`` with the overlapping files of the next level."""
     level = chosen[0].level + 1
     low, high = min(file.low for file in chosen), max(file.high for file in chosen)
@@ -168,7 +170,7 @@ def _into_next(chosen: Files, files: Files) -> Compaction:
     return Compaction((*chosen, *below), level)
 
 
-def _cheapest(held: Files, below: Files) -> FileMeta:
+def _find_least_overlapping(held: Files, below: Files) -> FileMeta:
     """Return the file that overlaps the next level least for its size (RocksDB's kMinOverlappingRatio)."""
     below = sorted(below, key=lambda file: file.low)
     lows, highs = [file.low for file in below], [file.high for file in below]
@@ -181,6 +183,6 @@ def _cheapest(held: Files, below: Files) -> FileMeta:
     return min(held, key=lambda file: (ratio(file), file.low))
 
 
-def _only_own(files: Files) -> Compaction | None:
+def _choose_foreign_row_cleanup(files: Files) -> Compaction | None:
     """Choose a compaction that removes other partitions' rows from a file, as HBase does after a split."""
     return next((Compaction((file,), file.level, file.run) for file in files if file.is_cut), None)

@@ -22,7 +22,7 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import Compaction, CompactionPolicy
 from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, records_of
-from feitian_sim.services.ots.partition.entries import Entry, merged, settled
+from feitian_sim.services.ots.partition.entries import Entry, merge_entries, resolve_entry
 from feitian_sim.services.ots.partition.memtable import Memtable
 from feitian_sim.services.ots.partition.sorted_file import FileMeta, Rows, build_file
 from feitian_sim.services.ots.partition.state import PartitionState
@@ -76,7 +76,7 @@ class Compactions:
             self._is_merging and tree.newest_runs >= config.stall_files
         )
 
-    def written(self) -> None:
+    def on_write(self) -> None:
         """After a write: start a minor compaction if one is due."""
         is_due = self._tree.memtable.written_bytes >= self._config.memtable or self._is_mostly_deleted
         if is_due and not self._is_flushing:
@@ -93,7 +93,7 @@ class Compactions:
         tree = self._tree
         return tree.files_bytes > _LITTLE_BYTES and 2 * tree.memtable.deletions >= tree.files_rows
 
-    def files_changed(self) -> None:
+    def on_files_changed(self) -> None:
         """After the set of files has changed: start a major compaction if one is due."""
         if not self._is_merging:
             chosen = self._policy.choose(self._tree.files)
@@ -114,8 +114,8 @@ class Compactions:
         assert file is not None, "the memtable was large"
         self._sim.emit(Flush(self._context.app, self._context.partition, file.rows, file.size_bytes, started_ns))
         self._is_flushing = False
-        self.written()
-        self.files_changed()
+        self.on_write()
+        self.on_files_changed()
         self.progressed()
 
     def _freeze(self) -> None:
@@ -188,7 +188,7 @@ class Compactions:
 
     def _merge_again(self) -> None:
         self._is_merging = False
-        self.files_changed()
+        self.on_files_changed()
 
     def _write_merged(self, chosen: Compaction, made: list[FileMeta]) -> Steps:
         """Write the merged output, one file per key range."""
@@ -196,23 +196,23 @@ class Compactions:
         inputs = sorted(chosen.inputs, key=lambda file: file.age)
         for file in inputs:
             yield from self._blocks.load_index(file, pangu)
-        for low, high in pairwise(self._cuts(inputs)):
+        for low, high in pairwise(self._choose_boundaries(inputs)):
             entries: dict[bytes, Entry] = {}
             for file in inputs:
                 if not file.overlaps(low, high):
                     continue
-                for key, older in (yield from self._rows(file, low, high, pangu)):
+                for key, older in (yield from self._read_rows(file, low, high, pangu)):
                     newer = entries.get(key)
-                    entries[key] = older if newer is None else merged(newer, older)
+                    entries[key] = older if newer is None else merge_entries(newer, older)
             rows: Rows = sorted(entries.items())
             if self._is_oldest(chosen, low, high):
-                whole = [(key, settled(entry)) for key, entry in rows]
+                whole = [(key, resolve_entry(entry)) for key, entry in rows]
                 rows = [(key, entry) for key, entry in whole if entry is not None]
             if rows:
                 made.append((yield from self._write(rows, chosen.level, chosen.run, pangu)))
-                yield self._merging(made[-1].size_bytes)
+                yield self._charge_merge(made[-1].size_bytes)
 
-    def _cuts(self, inputs: Sequence[FileMeta]) -> list[bytes]:
+    def _choose_boundaries(self, inputs: Sequence[FileMeta]) -> list[bytes]:
         """Return the boundary keys that split the inputs into ranges of about one output file each."""
         starts = self._blocks.places(inputs)
         cuts, size_bytes = [starts[0][0]], 0
@@ -223,7 +223,7 @@ class Compactions:
             size_bytes += block_bytes
         return [*cuts, max(file.high for file in inputs)]
 
-    def _rows(self, file: FileMeta, low: bytes, high: bytes, pangu: PanguClient) -> Generator[Any, Any, Rows]:
+    def _read_rows(self, file: FileMeta, low: bytes, high: bytes, pangu: PanguClient) -> Generator[Any, Any, Rows]:
         """Read the file's rows from ``low`` to ``high`` (exclusive)."""
         index = self._blocks.index(file)
         assert index is not None, "the indexes are in memory"
@@ -241,7 +241,7 @@ class Compactions:
             file.age > age and file.overlaps(low, high) for file in self._tree.files if file not in chosen.inputs
         )
 
-    def _merging(self, size_bytes: int) -> CallEvent:
+    def _charge_merge(self, size_bytes: int) -> CallEvent:
         """Return an event that fires once the worker has spent the CPU time to merge ``size_bytes``."""
         merged = CallEvent(self._sim)
         self._context.compute(size_bytes * 8 * SECOND // self._config.merge_rate, merged.arrived, None)
@@ -276,7 +276,7 @@ class Compactions:
         """Commit the current set of files, then delete the files that are no longer needed."""
         old = [file.name for file in self._done_files if file.until_ns <= self._sim.now]
         self._done_files = tuple(file for file in self._done_files if file.name not in old)
-        yield from self._log.commit(self.state.encoded(), since_roll=since_roll)
+        yield from self._log.commit(self.state.encode(), since_roll=since_roll)
         for name in (*unneeded, *old):
             self._blocks.forget(name)
             yield from self._log.remove(name)

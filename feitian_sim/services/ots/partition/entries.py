@@ -38,7 +38,7 @@ class Entry:
         self.size_bytes = row_bytes(b"", cells) if size_bytes is None else size_bytes
 
     @classmethod
-    def decoded(cls, data: bytes) -> Entry:
+    def decode(cls, data: bytes) -> Entry:
         """Decode an entry from bytes."""
         entry = object.__new__(cls)
         entry.kind = data[0]
@@ -78,18 +78,18 @@ def entry_of(write: Write) -> Entry:
     return Entry(CHANGE, cells)
 
 
-def merged(newer: Entry, older: Entry) -> Entry:
+def merge_entries(newer: Entry, older: Entry) -> Entry:
     """The entry equivalent to ``newer`` applied on top of ``older``."""
     if newer.kind != CHANGE:
         return newer
     cells = {**older.cells, **newer.cells}
-    return Entry(CHANGE, cells) if older.kind == CHANGE else Entry(WHOLE, _settled(cells))
+    return Entry(CHANGE, cells) if older.kind == CHANGE else Entry(WHOLE, _remove_dropped_columns(cells))
 
 
-def settled(entry: Entry) -> Entry | None:
+def resolve_entry(entry: Entry) -> Entry | None:
     """Resolve an entry that has no older version: return a whole row, or None for a deletion."""
     if entry.kind == CHANGE:
-        return Entry(WHOLE, _settled(entry.cells))
+        return Entry(WHOLE, _remove_dropped_columns(entry.cells))
     return entry if entry.kind == WHOLE else None
 
 
@@ -100,11 +100,11 @@ def row_of(entry: Entry | None, columns: Collection[str] = ()) -> Row | None:
     """
     if entry is None or entry.kind == DELETION:
         return None
-    row = cast("Row", entry.cells) if entry.kind == WHOLE else _settled(entry.cells)
+    row = cast("Row", entry.cells) if entry.kind == WHOLE else _remove_dropped_columns(entry.cells)
     return {name: row[name] for name in row if name in columns} if columns else row
 
 
-def _settled(cells: Cells) -> dict[str, Cell]:
+def _remove_dropped_columns(cells: Cells) -> dict[str, Cell]:
     """Return the cells without the None values that mark dropped columns."""
     return {name: cell for name, cell in cells.items() if cell is not None}
 

@@ -13,7 +13,7 @@ from typing import Protocol
 
 from feitian_sim.kernel import ScenarioError, record
 from feitian_sim.runtime.warm_cache import interleave
-from feitian_sim.services.ots.keys import Key, encoded_key, table_prefix
+from feitian_sim.services.ots.keys import Key, encode_key, table_prefix
 from feitian_sim.services.ots.partition.entries import WHOLE, Entry
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.rows import Row, row_bytes
@@ -68,7 +68,7 @@ class ComputedTable:
 
     def key(self, number: int) -> bytes:
         """See :class:`InitialTable`."""
-        return encoded_key(self._prefix, self._key(number))
+        return encode_key(self._prefix, self._key(number))
 
     def rows_before(self, key: bytes) -> int:
         """See :class:`InitialTable`."""

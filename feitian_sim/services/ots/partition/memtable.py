@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, insort
 from collections.abc import Iterator
 
-from feitian_sim.services.ots.partition.entries import DELETION, Entry, merged
+from feitian_sim.services.ots.partition.entries import DELETION, Entry, merge_entries
 
 #: Above this share of new keys, a full sort is cheaper than inserting each key.
 _SORT_ABOVE = 1 / 16
@@ -43,24 +43,24 @@ class Memtable:
             self.size_bytes += len(key)
         else:
             self.size_bytes -= older.size_bytes
-            entry = merged(entry, older)
+            entry = merge_entries(entry, older)
         self._entries[key] = entry
         self.size_bytes += entry.size_bytes
         self.deletions += entry.kind == DELETION
 
     def rows(self, low: bytes = b"", high: bytes = b"") -> Iterator[tuple[bytes, Entry]]:
         """Yield the (key, entry) pairs from ``low`` to ``high`` (exclusive; empty means no limit), in key order."""
-        keys, entries = self._sorted(), self._entries
+        keys, entries = self._sort_keys(), self._entries
         for place in range(bisect_left(keys, low), bisect_left(keys, high) if high else len(keys)):
             yield keys[place], entries[keys[place]]
 
     def key_after(self, low: bytes, count: int) -> bytes:
         """Return the key reached by skipping ``count`` keys from ``low``; empty if there is no such key."""
-        keys = self._sorted()
+        keys = self._sort_keys()
         place = bisect_left(keys, low) + count
         return keys[place] if place < len(keys) else b""
 
-    def _sorted(self) -> list[bytes]:
+    def _sort_keys(self) -> list[bytes]:
         if len(self._new) > _SORT_ABOVE * len(self._keys):
             self._keys += self._new
             self._keys.sort()

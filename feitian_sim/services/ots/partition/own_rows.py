@@ -17,7 +17,7 @@ Answer = Callable[[Answered], object]
 def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[ReadRows, Answer]:
     """Return a request for only the rows at positions ``own``, and a callback that builds the full reply."""
 
-    def whole(part: Answered) -> None:
+    def answer_whole(part: Answered) -> None:
         if part.ok:
             found = dict(zip(own, part.body.rows, strict=True))
             rows = tuple([found.get(position) for position in range(len(body.keys))])
@@ -25,17 +25,17 @@ def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[Re
             part = Answered(True, RowsRead(rows, elsewhere), part.wire_bytes)
         answer(part)
 
-    return replace(body, keys=tuple([body.keys[position] for position in own])), whole
+    return replace(body, keys=tuple([body.keys[position] for position in own])), answer_whole
 
 
 def part_of_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[WriteRows, Answer]:
     """Return a request for only the writes at positions ``own``, and a callback that builds the full reply."""
 
-    def whole(part: Answered) -> None:
+    def answer_whole(part: Answered) -> None:
         if part.ok:
             errors = dict(zip(own, part.body.errors, strict=True))
             reported = tuple([errors.get(position, ELSEWHERE) for position in range(len(body.writes))])
             part = Answered(True, RowsWritten(reported, part.body.repeated), part.wire_bytes)
         answer(part)
 
-    return replace(body, writes=tuple([body.writes[position] for position in own])), whole
+    return replace(body, writes=tuple([body.writes[position] for position in own])), answer_whole

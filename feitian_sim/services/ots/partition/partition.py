@@ -57,7 +57,7 @@ class TablePartition:
         self._tree = tree
         self._blocks = blocks
         self._compactions = compactions
-        self._writes = Writes(tree, log, done, compactions.written, lambda error: context.give_up(reason_of(error)))
+        self._writes = Writes(tree, log, done, compactions.on_write, lambda error: context.give_up(reason_of(error)))
         # Writes that wait for compactions, and since when.
         self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
@@ -68,8 +68,8 @@ class TablePartition:
         context.sim.probes.append(self._sample_cache)
         context.sim.final_probes.append(self._emit_use)
         context.owner.on_death(self._end)
-        compactions.written()
-        compactions.files_changed()
+        compactions.on_write()
+        compactions.on_files_changed()
 
     def compute_ns(self, request: Request) -> int:
         """Return the CPU time charged before serving, without slowdowns. Scans are charged later, per row."""
@@ -104,10 +104,10 @@ class TablePartition:
         body = request.body
         part: ReadRows | WriteRows | None = None
         if isinstance(body, ReadRows):
-            own = self._own(body.keys)
+            own = self._find_own_positions(body.keys)
             part, answer = part_of_read(body, own, answer) if own else (None, answer)
         elif isinstance(body, WriteRows) and request.write and not body.together:
-            own = self._own([write.key for write in body.writes])
+            own = self._find_own_positions([write.key for write in body.writes])
             part, answer = part_of_write(body, own, answer) if own else (None, answer)
         if part is None:
             answer(_NOT_HERE)
@@ -147,7 +147,7 @@ class TablePartition:
         low, high = self._context.low, self._context.high
         return low <= min(keys) and (not high or max(keys) < high)
 
-    def _own(self, keys: Sequence[bytes]) -> list[int]:
+    def _find_own_positions(self, keys: Sequence[bytes]) -> list[int]:
         """The positions of the keys that are in the partition."""
         return [position for position, key in enumerate(keys) if self._has((key,))]
 
@@ -155,9 +155,9 @@ class TablePartition:
         """Execute a request, retrying after reading missing blocks. ``held``: blocks already read for it."""
         missing = attempt(held)
         if missing:
-            self._blocks.fetch(missing, held, partial(self._fetched, missing, attempt, answer, held, until_ns))
+            self._blocks.fetch(missing, held, partial(self._on_blocks_fetched, missing, attempt, answer, held, until_ns))
 
-    def _fetched(
+    def _on_blocks_fetched(
         self, missing: Sequence[Missing], attempt: Attempt, answer: Answer, held: Blocks, until_ns: int, is_read: bool
     ) -> None:
         # If a file is gone, a compaction has replaced it meanwhile, which is no failure.

@@ -25,7 +25,7 @@ from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.partition.state import PartitionState
 from feitian_sim.services.ots.partition.tree import Tree
-from feitian_sim.services.ots.partition.writes import apply, replayed
+from feitian_sim.services.ots.partition.writes import apply, decode_records
 from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
@@ -63,19 +63,19 @@ class TableProgram:
         values = yield from log.open()
         is_new = values is None
         if values is not None:
-            state = PartitionState.decoded(log.state)
+            state = PartitionState.decode(log.state)
             for file in state.done_files:
-                done.restore((yield from _outcomes(context, context.folder, file)), file.until_ns)
+                done.restore((yield from _read_outcomes(context, context.folder, file)), file.until_ns)
         elif context.parents:
-            state, values = yield from _inherited(context, log, blocks, done)
+            state, values = yield from _inherit(context, log, blocks, done)
         else:
-            state, values = (yield from self._first_state(context)), []
+            state, values = (yield from self._adopt_initial_files(context)), []
             for meta in state.files:
                 blocks.keep_index(meta.name, self._initial.index(meta))
             if not config.cold_start:
                 blocks.warm_up(state.files)
         tree = Tree(blocks, state.files)
-        for request, entries, errors in replayed(values):
+        for request, entries, errors in decode_records(values):
             apply(tree, {key: entry for key, entry in entries.items() if _is_own(context, key)})
             done.restore({(request, key): error for key, error in errors.items()})
         compactions = Compactions(
@@ -102,24 +102,26 @@ class TableProgram:
             compactions=compactions,
         )
 
-    def _first_state(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
+    def _adopt_initial_files(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
         """Put the files of this partition's initial rows into its folder: snapshot shared files, and move others."""
         files = self._initial.files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
-        yield from _at_once(context, [_taken(context, file, name) for file, name in zip(files, names, strict=True)])
+        yield from _run_concurrently(
+            context, [_adopt_file(context, file, name) for file, name in zip(files, names, strict=True)]
+        )
         metas = [self._initial.meta(file, name) for file, name in zip(files, names, strict=True)]
         level = self._policy.level_of(sum(meta.size_bytes for meta in metas))
         return PartitionState(tuple([replace(meta, level=level) for meta in metas]))
 
 
-def _taken(context: PartitionContext, file: InitialFile, name: str) -> Steps:
+def _adopt_file(context: PartitionContext, file: InitialFile, name: str) -> Steps:
     take = context.pangu().snapshot if file.is_shared else context.pangu().rename
     # An earlier try may have taken it already.
     with suppress(PanguRejected):
         yield from take(file.path, context.folder + name)
 
 
-def _inherited(
+def _inherit(
     context: PartitionContext, log: PartitionLog, blocks: BlockReader, done: DoneRequests
 ) -> Generator[Any, Any, tuple[PartitionState, list[bytes]]]:
     """After a split or merge, inherit the parent partitions' files and unflushed log records."""
@@ -127,17 +129,17 @@ def _inherited(
     values: list[bytes] = []
     for parent in context.parents:
         committed, appended = yield from log.read_parent(parent)
-        state = PartitionState.decoded(committed) if committed else PartitionState()
+        state = PartitionState.decode(committed) if committed else PartitionState()
         values += appended
         for outcomes in state.done_files:
-            done.restore((yield from _outcomes(context, parent, outcomes)))
+            done.restore((yield from _read_outcomes(context, parent, outcomes)))
         own = [file for file in state.files if file.overlaps(context.low, context.high)]
         names = [f"{context.token}-of-{len(files) + number}" for number in range(len(own))]
         snapshots = [
             context.pangu().snapshot(parent + file.name, context.folder + name)
             for file, name in zip(own, names, strict=True)
         ]
-        yield from _at_once(context, snapshots)
+        yield from _run_concurrently(context, snapshots)
         for file, name in zip(own, names, strict=True):
             files.append((yield from _cut(context, blocks, replace(file, name=name))))
     return PartitionState(tuple(files)), values
@@ -155,7 +157,7 @@ def _cut(context: PartitionContext, blocks: BlockReader, file: FileMeta) -> Gene
     return replace(file, size_bytes=sum([size for _, size in blocks.places((file,))]))
 
 
-def _outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Generator[Any, Any, Outcomes]:
+def _read_outcomes(context: PartitionContext, folder: str, file: DoneFile) -> Generator[Any, Any, Outcomes]:
     """Read the write outcomes from a deduplication file; empty if the file has expired."""
     if file.until_ns <= context.sim.now:
         return {}
@@ -167,9 +169,9 @@ def _is_own(context: PartitionContext, key: bytes) -> bool:
     return context.low <= key and (not context.high or key < context.high)
 
 
-def _at_once(context: PartitionContext, operations: Iterable[Steps]) -> Steps:
+def _run_concurrently(context: PartitionContext, operations: Iterable[Steps]) -> Steps:
     """Run Pangu operations concurrently. When all have ended, the first error is raised."""
-    running = [context.owner.process(_outcome(steps)) for steps in operations]
+    running = [context.owner.process(_catch_error(steps)) for steps in operations]
     errors = []
     for process in running:
         errors.append((yield process))
@@ -178,7 +180,7 @@ def _at_once(context: PartitionContext, operations: Iterable[Steps]) -> Steps:
             raise error
 
 
-def _outcome(steps: Steps) -> Generator[Any, Any, PanguError | None]:
+def _catch_error(steps: Steps) -> Generator[Any, Any, PanguError | None]:
     try:
         yield from steps
     except PanguError as error:

@@ -114,13 +114,13 @@ class WrittenBlock:
         """Return the entry stored for ``key``, or None if this block does not contain it."""
         entry = self._found.get(key)
         if entry is None and key in self._entries:
-            entry = self._found[key] = Entry.decoded(self._entries[key])
+            entry = self._found[key] = Entry.decode(self._entries[key])
         return entry
 
     def rows(self, low: bytes, high: bytes) -> Rows:
         """Return the (key, entry) pairs from ``low`` to ``high`` (exclusive), in key order."""
         keys, entries = self._keys, self._entries
-        return [(key, Entry.decoded(entries[key])) for key in keys[bisect_left(keys, low) : bisect_left(keys, high)]]
+        return [(key, Entry.decode(entries[key])) for key in keys[bisect_left(keys, low) : bisect_left(keys, high)]]
 
 
 class WrittenIndex:
@@ -134,12 +134,12 @@ class WrittenIndex:
         self._filter = bloom
 
     @classmethod
-    def decoded(cls, value: bytes) -> WrittenIndex:
+    def decode(cls, value: bytes) -> WrittenIndex:
         """Decode an index from its file record."""
         firsts, places, bits, probes = msgpack.unpackb(value)
         return cls(firsts, places, BloomFilter(bits, probes))
 
-    def encoded(self) -> tuple[int, bytes]:
+    def encode(self) -> tuple[int, bytes]:
         """The index as a record: its size in bytes, and its value."""
         bits = self._filter.bits
         size = sum(map(len, self._firsts)) + _PLACE_BYTES * len(self._places) + len(bits)
@@ -204,6 +204,6 @@ def build_file(rows: Rows, block_bytes: int, bits_per_key: int) -> BuiltFile:
         records.append((size, msgpack.packb(flat)))
         places.append(places[-1] + size)
     index = WrittenIndex(firsts, places, BloomFilter.of([key_hash(key) for key, _ in rows], bits_per_key))
-    records.append(index.encoded())
+    records.append(index.encode())
     deletions = sum([entry.kind == DELETION for _, entry in rows])
     return BuiltFile(records, index, places[-1], rows[0][0], rows[-1][0] + b"\0", len(rows), deletions)

@@ -23,13 +23,13 @@ class PartitionState:
         """The names of all files."""
         return {file.name for file in self.files} | {file.name for file in self.done_files}
 
-    def encoded(self) -> bytes:
+    def encode(self) -> bytes:
         """Serialize the state for a commit."""
         packed: bytes = msgpack.packb((_fields(self.files), _fields(self.done_files)))
         return packed
 
     @classmethod
-    def decoded(cls, data: bytes) -> PartitionState:
+    def decode(cls, data: bytes) -> PartitionState:
         """Deserialize a committed state."""
         files, done_files = msgpack.unpackb(data)
         return cls(tuple(FileMeta(*each) for each in files), tuple(DoneFile(*each) for each in done_files))

@@ -14,7 +14,7 @@ from operator import attrgetter
 
 from feitian_sim.services.ots.partition.blocks import BlockReader, Blocks, Missing
 from feitian_sim.services.ots.partition.bloom_filter import key_hash
-from feitian_sim.services.ots.partition.entries import CHANGE, Entry, merged, row_of
+from feitian_sim.services.ots.partition.entries import CHANGE, Entry, merge_entries, row_of
 from feitian_sim.services.ots.partition.memtable import Memtable
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.rows import Row
@@ -85,7 +85,7 @@ class Tree:
         if self.frozen is not None:
             entry = self.frozen.get(key)
             if entry is not None:
-                found = entry if found is None else merged(found, entry)
+                found = entry if found is None else merge_entries(found, entry)
                 if found.kind != CHANGE:
                     return found
         hashed, indexes = key_hash(key), self._blocks.indexes
@@ -105,7 +105,7 @@ class Tree:
                 return Missing(file, number, 1)
             entry = block.get(key)
             if entry is not None:
-                found = entry if found is None else merged(found, entry)
+                found = entry if found is None else merge_entries(found, entry)
                 if found.kind != CHANGE:
                     return found
         return found
@@ -120,14 +120,14 @@ class Tree:
         """
         rows: list[tuple[bytes, Row]] = []
         while True:
-            parts, edge, missing = self._parts(low, high, limit, limit_bytes, held)
+            parts, edge, missing = self._collect_entries(low, high, limit, limit_bytes, held)
             if missing:
                 return missing
             entries: dict[bytes, Entry] = {}
             for part in parts:
                 for key, older in part:
                     newer = entries.get(key)
-                    entries[key] = older if newer is None else merged(newer, older)
+                    entries[key] = older if newer is None else merge_entries(newer, older)
             for key in sorted(entries):
                 row = row_of(entries[key], columns)
                 if row is None:
@@ -141,7 +141,7 @@ class Tree:
                 return rows, b""
             low = edge
 
-    def _parts(
+    def _collect_entries(
         self, low: bytes, high: bytes, limit: int, ahead_bytes: int, held: Blocks
     ) -> tuple[list[Iterable[tuple[bytes, Entry]]], bytes, list[Missing]]:
         """Collect the next scan step's entries from each memtable and sorted run, newest source first."""
@@ -155,7 +155,7 @@ class Tree:
             number = index.block_of(max(low, file.low)) if index is not None else 0
             block = self._blocks.block(file, number, held) if index is not None else None
             if index is None or block is None:
-                missing += self._ahead(run.files[place:], low, high, limit, ahead_bytes)
+                missing += self._plan_read_ahead(run.files[place:], low, high, limit, ahead_bytes)
                 continue
             end = index.first_key(number + 1) if number + 1 < index.count else file.high
             end = min(end, file.high)
@@ -171,7 +171,9 @@ class Tree:
         parts += [block.rows(max(low, file.low), edge) for block, file in found]
         return parts, edge, missing
 
-    def _ahead(self, files: Sequence[FileMeta], low: bytes, high: bytes, limit: int, limit_bytes: int) -> list[Missing]:
+    def _plan_read_ahead(
+        self, files: Sequence[FileMeta], low: bytes, high: bytes, limit: int, limit_bytes: int
+    ) -> list[Missing]:
         """Return the blocks to read ahead in one sorted run for a scan that starts at ``low``."""
         missing: list[Missing] = []
         left_bytes = min(limit_bytes, _AHEAD_BYTES, limit * (files[0].blocks_bytes // files[0].rows + 1))

@@ -18,7 +18,7 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, RowsWritten, WriteRows
 from feitian_sim.services.ots.partition.blocks import Blocks, Missing
 from feitian_sim.services.ots.partition.done_requests import DoneRequests
-from feitian_sim.services.ots.partition.entries import CHANGE, Entry, entry_of, merged, pack, row_of
+from feitian_sim.services.ots.partition.entries import CHANGE, Entry, entry_of, merge_entries, pack, row_of
 from feitian_sim.services.ots.partition.tree import Tree
 from feitian_sim.services.ots.rows import Row
 
@@ -96,7 +96,7 @@ class Writes:
             return older
         if newest is None or older is None:
             return row_of(newest or older)
-        return row_of(merged(newest, older))
+        return row_of(merge_entries(newest, older))
 
     def _append(
         self, request: str, entries: Mapping[bytes, Entry], errors: Mapping[bytes, str], then: Callable[[], object]
@@ -106,15 +106,15 @@ class Writes:
         record_bytes = _RECORD_BYTES + len(request)
         for key, entry in entries.items():
             before = in_flight.get(key)
-            in_flight[key] = (entry if before is None else merged(entry, before[0]), number)
+            in_flight[key] = (entry if before is None else merge_entries(entry, before[0]), number)
             record_bytes += len(key) + entry.size_bytes
         for key, error in errors.items():
             self._done.start(request, key, error)
         encoded = {key: entry.encoded for key, entry in entries.items()}
-        appended = partial(self._appended, number, request, entries, errors, then)
+        appended = partial(self._on_appended, number, request, entries, errors, then)
         self._log.append(pack((request, encoded, errors)), record_bytes, appended)
 
-    def _appended(
+    def _on_appended(
         self,
         number: int,
         request: str,
@@ -146,8 +146,8 @@ def apply(tree: Tree, entries: Mapping[bytes, Entry]) -> None:
         tree.memtable.add(key, entry)
 
 
-def replayed(values: Iterable[bytes]) -> Iterable[tuple[str, dict[bytes, Entry], dict[bytes, str]]]:
+def decode_records(values: Iterable[bytes]) -> Iterable[tuple[str, dict[bytes, Entry], dict[bytes, str]]]:
     """Decode log records, yielding each request's id, its entries, and its outcomes by key."""
     for value in values:
         request, entries, errors = msgpack.unpackb(value, strict_map_key=False)
-        yield request, {key: Entry.decoded(entry) for key, entry in entries.items()}, errors
+        yield request, {key: Entry.decode(entry) for key, entry in entries.items()}, errors

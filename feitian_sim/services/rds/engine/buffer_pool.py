@@ -70,7 +70,7 @@ class BufferPool:
         page = self._pages[number] = Page(number, 0, [], [])
         return page
 
-    def changed(self, page: Page, lsn: int) -> None:
+    def mark_dirty(self, page: Page, lsn: int) -> None:
         """Mark a page as dirty after the redo record ``lsn`` has changed it."""
         page.lsn = lsn
         if not page.dirty_since:

@@ -86,9 +86,9 @@ class RowLocks:
         lock.queue.insert(place, request)
         self._waiting[holder.number] = request
 
-    def victim(self, holder: Holder) -> Holder | None:
+    def choose_victim(self, holder: Holder) -> Holder | None:
         """The deadlock victim if this transaction is in a cycle: fewest rows written, then the youngest."""
-        circle = self._cycle(holder) if self._may_block_others(holder) else []
+        circle = self._find_cycle(holder) if self._may_block_others(holder) else []
         return min(circle, key=lambda candidate: (candidate.weight, -candidate.number)) if circle else None
 
     def _may_block_others(self, holder: Holder) -> bool:
@@ -111,7 +111,7 @@ class RowLocks:
             if before.exclusive or request.exclusive:
                 yield before.holder
 
-    def _cycle(self, start: Holder) -> list[Holder]:
+    def _find_cycle(self, start: Holder) -> list[Holder]:
         """The transactions of a wait-for cycle through ``start``; empty if there is none."""
         seen: dict[int, None] = {}
         path: list[tuple[Holder, Iterator[Holder]]] = [(start, self._waits_for(start))]

@@ -109,13 +109,13 @@ class BatchReader:
         return records_from(image)
 
 
-def sealed(content: Any) -> bytes:
+def seal_block(content: Any) -> bytes:
     """Serialize content for one block, with a checksum."""
     image: bytes = _pack(content)
     return crc32(image).to_bytes(4, "little") + image
 
 
-def unsealed(block: bytes) -> Any:
+def unseal_block(block: bytes) -> Any:
     """Verify a block's checksum and decode its content; return None if it is damaged or empty."""
     if len(block) < 5 or crc32(block[4:]) != int.from_bytes(block[:4], "little"):
         return None

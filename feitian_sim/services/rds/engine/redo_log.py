@@ -187,7 +187,7 @@ class RedoLog:
                 self._waiting.append((lsn, event))
         self._on_durable()
 
-    def durable(self, lsn: int) -> Steps:
+    def await_durable(self, lsn: int) -> Steps:
         """Wait until the log is durable up to a record."""
         if lsn > self.durable_lsn:
             event = CallEvent(self._sim)
@@ -213,7 +213,7 @@ class RedoLog:
         return self._position, self._seal
 
     def has_room(self, size_bytes: int) -> bool:
-        """Return whether the log has space for ``size_bytes``. If not, :meth:`room` waits for a checkpoint to free some.
+        """Return whether the log has space for ``size_bytes``. If not, :meth:`await_room` waits for a checkpoint to free some.
 
         Call this before changing the pages. A checkpoint writes no page whose redo record is not durable, so it would
         deadlock with a record that waits for space.
@@ -221,7 +221,7 @@ class RedoLog:
         count = 1 + size_bytes // PAGE_BYTES
         return self._position + self._pending_blocks + count - self._needed.position <= self._blocks
 
-    def room(self) -> Steps:
+    def await_room(self) -> Steps:
         """Wait until a checkpoint has made room."""
         if self._room is None:
             self._room = CallEvent(self._sim)

@@ -155,7 +155,7 @@ class Transactions:
         granted = CallEvent(self._sim)
         request = Request(transaction, row, exclusive, granted.arrived)
         locks.wait(request)
-        while (victim := locks.victim(transaction)) is not None:
+        while (victim := locks.choose_victim(transaction)) is not None:
             self.abort(victim, DEADLOCK)
         timeout = self._owner.timer(self._config.lock_wait, locks.give_up, transaction)
         self._owner.call_later(self._config.idle, self._check_idle, request, granted)

@@ -53,7 +53,7 @@ class AppendClients(HistoryClients[RdsAppendLoad]):
             planned = json.dumps([(key, value) for (op, key), value in zip(plan, values, strict=True) if op == "append"])
             self._sim.trace(Invoked, SERVICE, self.name, name, attempts, config.database, config.table, planned)
             for (op, key), value in zip(plan, values, strict=True):
-                done += yield from self._step(t, op, key, value)
+                done += yield from self._execute_step(t, op, key, value)
                 yield self._sim.timeout(config.pause.sample(pauses))
             if not commits:
                 yield from t.roll_back()
@@ -75,7 +75,7 @@ class AppendClients(HistoryClients[RdsAppendLoad]):
             self._ended += 1
             self._lasted_ns += self._sim.now - started_ns
 
-    def _step(self, t: OpenTransaction, op: str, key: int, value: str) -> Steps:
+    def _execute_step(self, t: OpenTransaction, op: str, key: int, value: str) -> Steps:
         """Execute one step, and return its reads and appends."""
         table = self.config.table
         if op == "select-range":

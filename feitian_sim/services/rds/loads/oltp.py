@@ -109,7 +109,7 @@ class OltpClients:
         if isinstance(self._dataset, TpccDataset):
             warehouses = self._dataset.warehouses
             return Terminal(worker % warehouses + 1, warehouses, draws).start(op)
-        return _one_by_one([self._statement(letter, draws, inserted) for letter in SHAPES[op]])
+        return _execute_one_by_one([self._draw_statement(letter, draws, inserted) for letter in SHAPES[op]])
 
     def _sample_pages(self, layout: Layout) -> Iterator[int]:
         """Yield the pages of endless transactions like those of this load, from which buffer pools are warmed."""
@@ -131,7 +131,7 @@ class OltpClients:
             yield self._sim.timeout(waits.think_ns(draws))
         ended(is_done)
 
-    def _statement(self, letter: str, draws: Stream, inserted: Iterator[int]) -> Statement:
+    def _draw_statement(self, letter: str, draws: Stream, inserted: Iterator[int]) -> Statement:
         """Build a statement on a random record; ``letter`` gives its type (:data:`~.mixes.SHAPES`)."""
         assert isinstance(self._dataset, RecordsDataset), "these statements are for records"
         number = 1 + draws.integer(self._dataset.count)
@@ -147,7 +147,7 @@ class OltpClients:
         return Select(RECORDS, (number,), letter == "l")
 
 
-def _one_by_one(statements: list[Statement]) -> Any:
+def _execute_one_by_one(statements: list[Statement]) -> Any:
     """Return a transaction function that executes the statements sequentially, one round trip each."""
 
     def steps(t: OpenTransaction) -> Steps:

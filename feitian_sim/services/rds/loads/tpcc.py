@@ -40,16 +40,16 @@ WAITS = MappingProxyType(
 )
 
 
-def _nurand(draws: Stream, spread: int, constant: int, maximum: int) -> int:
+def _draw_nurand(draws: Stream, spread: int, constant: int, maximum: int) -> int:
     """Draw a number from 1 to ``maximum`` from TPC-C's non-uniform distribution NURand (clause 2.1.6)."""
     return ((draws.integer(spread + 1) | 1 + draws.integer(maximum)) + constant) % maximum + 1
 
 
-def _customer(draws: Stream) -> int:
-    return _nurand(draws, 1023, _C_CUSTOMER, CUSTOMERS)
+def _draw_customer(draws: Stream) -> int:
+    return _draw_nurand(draws, 1023, _C_CUSTOMER, CUSTOMERS)
 
 
-def _elsewhere(draws: Stream, home: int, warehouses: int, share: float) -> int:
+def _draw_warehouse(draws: Stream, home: int, warehouses: int, share: float) -> int:
     """Return a random remote warehouse with probability ``share``, otherwise the home warehouse."""
     if warehouses == 1 or draws.uniform() >= share:
         return home
@@ -76,16 +76,16 @@ class Terminal:
         }[op]
         return made()
 
-    def _district(self) -> tuple[int, int]:
+    def _draw_district(self) -> tuple[int, int]:
         return self._home, 1 + self._draws.integer(DISTRICTS)
 
     def _new_order(self) -> Any:
-        draws, district = self._draws, self._district()
-        customer = _customer(draws)
+        draws, district = self._draws, self._draw_district()
+        customer = _draw_customer(draws)
         # In the order of the stock's keys, so that two orders do not wait for each other.
         lines = sorted(
             [
-                (_elsewhere(draws, self._home, self._warehouses, 0.01), _nurand(draws, 8191, _C_ITEM, ITEMS))
+                (_draw_warehouse(draws, self._home, self._warehouses, 0.01), _draw_nurand(draws, 8191, _C_ITEM, ITEMS))
                 for _ in range(5 + draws.integer(11))
             ]
         )
@@ -121,9 +121,9 @@ class Terminal:
         return steps
 
     def _payment(self) -> Any:
-        draws, district = self._draws, self._district()
-        warehouse = _elsewhere(draws, self._home, self._warehouses, 0.15)
-        customer = (warehouse, district[1], _customer(draws))
+        draws, district = self._draws, self._draw_district()
+        warehouse = _draw_warehouse(draws, self._home, self._warehouses, 0.15)
+        customer = (warehouse, district[1], _draw_customer(draws))
         amount = 100 + draws.integer(499_901)
 
         def steps(t: OpenTransaction) -> Steps:
@@ -137,8 +137,8 @@ class Terminal:
         return steps
 
     def _order_status(self) -> Any:
-        district = self._district()
-        customer = _customer(self._draws)
+        district = self._draw_district()
+        customer = _draw_customer(self._draws)
 
         def steps(t: OpenTransaction) -> Steps:
             row = yield from t.select("customer", (*district, customer))
@@ -173,7 +173,7 @@ class Terminal:
         return steps
 
     def _stock_level(self) -> Any:
-        district, threshold = self._district(), 10 + self._draws.integer(11)
+        district, threshold = self._draw_district(), 10 + self._draws.integer(11)
 
         def steps(t: OpenTransaction) -> Steps:
             row = yield from t.select("district", district)

@@ -67,7 +67,7 @@ def _primary_continues(patch: Patch, hit: Hit) -> None:
         return True
 
     patch.setattr(PrimaryLease, "holds", property(certain))
-    patch.setattr(Member, "_deposed", lambda self: None)
+    patch.setattr(Member, "_on_deposed", lambda self: None)
 
 
 def _reads_without_locks(patch: Patch, hit: Hit) -> None:

@@ -89,11 +89,11 @@ def _written_while_it_is_copied(patch: Patch, hit: Hit) -> None:
 
     def copied(self: LayeredDisk, layer: str) -> Any:
         if len(self._files) > 1:
-            vars(self)["_files_write"] = partial(late, self)
+            vars(self)["_write_top_file"] = partial(late, self)
         try:
             return (yield from copy_below(self, layer))
         finally:
-            vars(self).pop("_files_write", None)
+            vars(self).pop("_write_top_file", None)
 
     patch.setattr(LayeredDisk, "copy_below", copied)
 
@@ -116,7 +116,7 @@ def _place_is_kept(patch: Patch, hit: Hit) -> None:
         del self._moving[instance.id]
         self._notify_watchers(instance.id)
 
-    patch.setattr(Controller, "_stays", stays)
+    patch.setattr(Controller, "_cancel_move", stays)
 
 
 def _free_before_it_is_given_up(patch: Patch, hit: Hit) -> None:
@@ -161,7 +161,7 @@ def _deleted_while_it_is_read(patch: Patch, hit: Hit) -> None:
 
 
 def _dead_before_this_term(patch: Patch, hit: Hit) -> None:
-    died = HostRegistry.died
+    died = HostRegistry.mark_dead
 
     def known(self: HostRegistry, host: Any) -> bool:
         was_alive = host.is_alive
@@ -169,7 +169,7 @@ def _dead_before_this_term(patch: Patch, hit: Hit) -> None:
             hit()
         return was_alive  # type: ignore[no-any-return]
 
-    patch.setattr(HostRegistry, "died", known)
+    patch.setattr(HostRegistry, "mark_dead", known)
 
 
 def _booted_before_the_log(patch: Patch, hit: Hit) -> None:
@@ -204,7 +204,7 @@ def _ended_instance_stays_down(patch: Patch, hit: Hit) -> None:
 
 
 def _arriving_instance_is_not_counted(patch: Patch, hit: Hit) -> None:
-    migrate, moved = Controller.migrate, Controller._moved
+    migrate, moved = Controller.migrate, Controller._complete_move
 
     def uncounted(self: Controller, instance: Any, target: str, then: Any) -> str:
         found = migrate(self, instance, target, then)
@@ -217,7 +217,7 @@ def _arriving_instance_is_not_counted(patch: Patch, hit: Hit) -> None:
         moved(self, instance, target, boot)
 
     patch.setattr(Controller, "migrate", uncounted)
-    patch.setattr(Controller, "_moved", counted)
+    patch.setattr(Controller, "_complete_move", counted)
 
 
 MUTANTS: tuple[Mutant, ...] = (

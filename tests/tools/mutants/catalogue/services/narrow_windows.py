@@ -34,7 +34,7 @@ _alone_before_nuwa_knows = edit(
         self._advance()
 """,
 )
-_promoted_before_applying = edit(Follower.finish, "    yield from self.applier.drained()\n", "")
+_promoted_before_applying = edit(Follower.finish, "    yield from self.applier.drain()\n", "")
 _copy_shares_files = edit(DataFiles.copy, "    for piece in pieces:\n", "    copied += pieces\n    for piece in ():\n")
 
 
@@ -48,7 +48,7 @@ def _repeated_commit_inserts_again(patch: Patch, hit: Hit) -> None:
             with suppress(OdpsError):
                 compiled = self._parts.compiler.compile(query.project, query.text, self._warehouse)
                 if isinstance(compiled.statement, Insert):
-                    table, partitions = self._written(query, compiled, call.message)
+                    table, partitions = self._apply_writes(query, compiled, call.message)
                     hit()
                     self._warehouse.change("insert", table, partitions, then=lambda: None)
         commit(self, call)
@@ -60,7 +60,7 @@ def _repeated_commit_inserts_again(patch: Patch, hit: Hit) -> None:
 _scans_each_listing = together(
     edit(StoredTable.files_for, "(scan.name,)", "(scan.name,) * [file[0] for file in partition.files].count(path)"),
     edit(
-        DataStage._scanned,
+        DataStage._read_splits,
         "parts.append(pa.table(columns, schema=schema))",
         "parts += [pa.table(columns, schema=schema)] * file.inputs.count(scan.name)",
     ),

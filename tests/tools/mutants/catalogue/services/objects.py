@@ -16,7 +16,7 @@ _OBJECTS = "scenarios/check/objects.yaml"
 
 
 def _list_ends_with_its_first_page(patch: Patch, hit: Hit) -> None:
-    listed = Page.listed
+    listed = Page.build_reply
 
     def last(self: Page) -> Any:
         if self._is_cut:
@@ -24,7 +24,7 @@ def _list_ends_with_its_first_page(patch: Patch, hit: Hit) -> None:
             self._is_cut = False
         return listed(self)
 
-    patch.setattr(Page, "listed", last)
+    patch.setattr(Page, "build_reply", last)
 
 
 def _abort_overtakes_completion(patch: Patch, hit: Hit) -> None:
@@ -91,7 +91,7 @@ MUTANTS = (
         "the data of an object is released when the write of its index row times out, although that may have succeeded",
         "Ceph pull requests 47667 and 60916: RGW removes the tail objects when the write of the head returns ETIMEDOUT",
         (),
-        edit(DataFiles.name, "self._settle(written, is_named=None)", "self._settle(written, is_named=False)"),
+        edit(DataFiles.commit, "self._settle(written, is_named=None)", "self._settle(written, is_named=False)"),
         scenario="scenarios/check/objects.yaml",
         origin="blind-2",
         first_result=FirstResult("missed", 54, "objects"),

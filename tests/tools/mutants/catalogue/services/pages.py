@@ -10,7 +10,7 @@ from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.services.ace.control import reconciler, server
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.reconciler import Reconciler
-from feitian_sim.services.ace.control.records import Application, unpacked
+from feitian_sim.services.ace.control.records import Application, decode_application
 from feitian_sim.services.ace.control.rolling import next_step
 from feitian_sim.services.ace.ports import ROUTERS
 from feitian_sim.services.ace.program import ApplicationServer
@@ -24,18 +24,18 @@ _m = Mutant
 
 
 def _every_page_is_repeated(patch: Patch, hit: Hit) -> None:
-    again = Pool._again
+    again = Pool._retry_or_fail
 
     def all_of_them(self: Pool, request: Any, target: Any, status: int, may_repeat: bool) -> None:
         if not may_repeat:
             hit()
         again(self, request, target, status, may_repeat=True)
 
-    patch.setattr(Pool, "_again", all_of_them)
+    patch.setattr(Pool, "_retry_or_fail", all_of_them)
 
 
 def _failed_checks_do_not_count(patch: Patch, hit: Hit) -> None:
-    checked = Health.checked
+    checked = Health.record_check
 
     def only_good_ones(self: Health, ok: bool) -> bool:
         if not ok:
@@ -43,7 +43,7 @@ def _failed_checks_do_not_count(patch: Patch, hit: Hit) -> None:
             return False
         return checked(self, ok)
 
-    patch.setattr(Health, "checked", only_good_ones)
+    patch.setattr(Health, "record_check", only_good_ones)
 
 
 def _new_instances_count_as_healthy(patch: Patch, hit: Hit) -> None:
@@ -63,7 +63,7 @@ def _instances_are_cut_off(patch: Patch, hit: Hit) -> None:
             hit()
         self._closing.append(done)
         self._is_closed, self._closed_ns = True, self._sim.now
-        self._over()
+        self._on_drained()
 
     patch.setattr(ApplicationServer, "close", at_once)
 
@@ -71,13 +71,13 @@ def _instances_are_cut_off(patch: Patch, hit: Hit) -> None:
 def _records_are_forgotten(patch: Patch, hit: Hit) -> None:
     def empty(content: bytes) -> Application:
         hit()
-        return replace(unpacked(content), instances=(), last=0)
+        return replace(decode_application(content), instances=(), last=0)
 
-    patch.setattr(server, "unpacked", empty)
+    patch.setattr(server, "decode_application", empty)
 
 
 def _restarted_routers_know_no_instances(patch: Patch, hit: Hit) -> None:
-    listed = Pool.listed
+    listed = Pool.on_instances_listed
 
     def only_at_first(self: Pool, addresses: tuple[str, ...]) -> None:
         if self._owner.name.endswith("#1"):
@@ -85,7 +85,7 @@ def _restarted_routers_know_no_instances(patch: Patch, hit: Hit) -> None:
         else:
             hit()
 
-    patch.setattr(Pool, "listed", only_at_first)
+    patch.setattr(Pool, "on_instances_listed", only_at_first)
 
 
 def _requests_are_forgotten_with_their_router(patch: Patch, hit: Hit) -> None:
@@ -101,14 +101,14 @@ def _requests_are_forgotten_with_their_router(patch: Patch, hit: Hit) -> None:
 
 
 def _failed_request_stays_counted(patch: Patch, hit: Hit) -> None:
-    again = Pool._again
+    again = Pool._retry_or_fail
 
     def leaked(self: Pool, request: Any, target: Any, status: int, may_repeat: bool) -> None:
         hit()
         target.in_flight += 1
         again(self, request, target, status, may_repeat)
 
-    patch.setattr(Pool, "_again", leaked)
+    patch.setattr(Pool, "_retry_or_fail", leaked)
 
 
 def _old_leaves_before_new_is_ready(patch: Patch, hit: Hit) -> None:
@@ -133,7 +133,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("AC-31", "an instance reports more CPU time than it has", "generic", ("AC11",),
        edit(ApplicationServer._check, "self._instance.busy_ns", "100 * self._instance.busy_ns"), _PAGES),
     _m("AC-30", "the VM of an instance that has left is not deleted", "generic", ("AC10",),
-       edit(Fleet._incarnation, 'yield from self._delete(f"i-{name}")', "pass"), _PAGES),
+       edit(Fleet._run_instance, 'yield from self._delete(f"i-{name}")', "pass"), _PAGES),
     Mutant(
         "PB-29",
         "a request that fails stays counted at its instance",
@@ -160,7 +160,7 @@ MUTANTS: tuple[Mutant, ...] = (
         provenance="after Slack's outage of 12 May 2020, in which HAProxy kept a stale list of backends (from memory)",
         expected=(),
         plant=edit(
-            Pool.listed, "is not None, addresses", "is not None, addresses if self._updates is None else self._updates"
+            Pool.on_instances_listed, "is not None, addresses", "is not None, addresses if self._updates is None else self._updates"
         ),
         scenario="scenarios/check/pages.yaml",
         origin="blind-1",
@@ -171,7 +171,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "an instance of an application that boots on another host keeps its old address in the routers' list",
         "Kubernetes issue 69668 and Helm issue 6179: endpoints are not updated with the new address of a pod",
         (),
-        edit(Reconciler.started, "or message.boot <= instance.boot:", "or instance.address:"),
+        edit(Reconciler.on_instance_started, "or message.boot <= instance.boot:", "or instance.address:"),
         scenario="scenarios/check/pages.yaml",
         origin="blind-2",
         first_result=FirstResult("found", 5, "pages", "TN3"),

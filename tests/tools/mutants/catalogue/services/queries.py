@@ -90,7 +90,7 @@ def _more_than_the_quota(patch: Patch, hit: Hit) -> None:
 
 
 def _appended_instead_of_replaced(patch: Patch, hit: Hit) -> None:
-    written = Queries._written
+    written = Queries._apply_writes
 
     def append(self: Queries, query: Query, compiled: Any, requested: Any) -> Any:
         if getattr(compiled.statement, "overwrite", False):
@@ -98,7 +98,7 @@ def _appended_instead_of_replaced(patch: Patch, hit: Hit) -> None:
             compiled = replace(compiled, statement=replace(compiled.statement, overwrite=False))
         return written(self, query, compiled, requested)
 
-    patch.setattr(Queries, "_written", append)
+    patch.setattr(Queries, "_apply_writes", append)
 
 
 def _compiled_query_outlives_its_table(patch: Patch, hit: Hit) -> None:
@@ -161,7 +161,9 @@ MUTANTS: tuple[Mutant, ...] = (
         provenance="duckdb/duckdb-iceberg issue 631, MonetDB bug 3175: an insert overwrites a concurrent one",
         expected=(),
         plant=edit(
-            Queries._written, "for partition in stored.partitions}", "for partition in compiled.used[name].partitions}"
+            Queries._apply_writes,
+            "for partition in stored.partitions}",
+            "for partition in compiled.used[name].partitions}",
         ),
         scenario="scenarios/check/queries.yaml",
         origin="blind-1",
@@ -172,7 +174,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a full outer join broadcasts its small side, so every instance emits that side's unmatched rows",
         "DataFusion Ballista issue 1055; Pinot issue 17873; TAJO-972",
         (),
-        edit(Joiner.joined, 'if kind == "FULL":', "if False:"),
+        edit(Joiner.plan_join, 'if kind == "FULL":', "if False:"),
         scenario="scenarios/check/queries.yaml",
         origin="blind-2",
         first_result=FirstResult("missed", 47, "queries"),
@@ -183,7 +185,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "HUDI-6828; FLINK-23857; TAJO-1194",
         (),
         edit(
-            Queries._written,
+            Queries._apply_writes,
             "    for values, written in files.items():\n",
             "    for values, written in files.items():\n"
             "        if isinstance(statement, s.Insert) and not any(rows for _, _, rows in written):\n"

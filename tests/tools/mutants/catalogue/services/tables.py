@@ -16,7 +16,7 @@ from feitian_sim.services.oss.uploads import Uploads
 from feitian_sim.services.ots.partition import compactions
 from feitian_sim.services.ots.partition.compactions import Compactions
 from feitian_sim.services.ots.partition.done_requests import DoneRequests
-from feitian_sim.services.ots.partition.entries import DELETION, merged
+from feitian_sim.services.ots.partition.entries import DELETION, merge_entries
 from feitian_sim.services.ots.partition.program import TableProgram
 from feitian_sim.services.ots.partition.sorted_file import WrittenIndex
 from feitian_sim.services.ots.partition.tree import Tree
@@ -101,7 +101,7 @@ def _older_wins(patch: Patch, hit: Hit) -> None:
         hit()
         return older
 
-    patch.setattr(compactions, "merged", older_one)
+    patch.setattr(compactions, "merge_entries", older_one)
 
 
 def _deletions_are_dropped(patch: Patch, hit: Hit) -> None:
@@ -180,7 +180,7 @@ def _condition_of_before(patch: Patch, hit: Hit) -> None:
 
 
 def _last_part_is_missing(patch: Patch, hit: Hit) -> None:
-    chosen = Uploads._chosen
+    chosen = Uploads._select_parts
 
     def fewer(self: Uploads, upload: Any, requested: Any) -> Sequence[Any]:
         found = chosen(self, upload, requested)
@@ -189,11 +189,11 @@ def _last_part_is_missing(patch: Patch, hit: Hit) -> None:
             return found[:-1]
         return found
 
-    patch.setattr(Uploads, "_chosen", fewer)
+    patch.setattr(Uploads, "_select_parts", fewer)
 
 
 def _list_of_a_moment_ago(patch: Patch, hit: Hit) -> None:
-    page = Objects._page
+    page = Objects._read_page
     last: dict[str, Any] = {}
 
     def cached(self: Objects, requested: Any, *args: Any) -> Any:
@@ -204,7 +204,7 @@ def _list_of_a_moment_ago(patch: Patch, hit: Hit) -> None:
             hit()
         return last[place] if before is None else before
 
-    patch.setattr(Objects, "_page", cached)
+    patch.setattr(Objects, "_read_page", cached)
 
 
 def _moved_without_a_check(patch: Patch, hit: Hit) -> None:
@@ -214,11 +214,11 @@ def _moved_without_a_check(patch: Patch, hit: Hit) -> None:
         def put_back(found: Any) -> Any:
             if piece not in found.pieces:
                 hit()
-            return moved_to.get(key, found).moved(piece, written.pieces)
+            return moved_to.get(key, found).move_piece(piece, written.pieces)
 
         moved_to = {key: (yield from self._index.object(key))}
         yield self._sim.timeout(50_000_000)
-        yield from self._files.name(written, lambda: self._space.change(key, put_back))
+        yield from self._files.commit(written, lambda: self._space.change(key, put_back))
 
     patch.setattr(Collector, "_move", moved)
 
@@ -237,7 +237,7 @@ def _deleted_comes_back(patch: Patch, hit: Hit) -> None:
 
 
 def _scan_skips_a_first_deletion(patch: Patch, hit: Hit) -> None:
-    parts_of = Tree._parts
+    parts_of = Tree._collect_entries
 
     def skipped(self: Tree, *requested: Any) -> Any:
         parts, edge, missing = parts_of(self, *requested)
@@ -248,7 +248,7 @@ def _scan_skips_a_first_deletion(patch: Patch, hit: Hit) -> None:
                 del part[0]
         return rows, edge, missing
 
-    patch.setattr(Tree, "_parts", skipped)
+    patch.setattr(Tree, "_collect_entries", skipped)
 
 
 MUTANTS: tuple[Mutant, ...] = (
@@ -335,7 +335,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "RocksDB pull request 11136: a merge operand on top of a deletion is treated as a merge that is still in "
         "progress",
         (),
-        edit(merged, "if older.kind == CHANGE else", "if older.kind != WHOLE else"),
+        edit(merge_entries, "if older.kind == CHANGE else", "if older.kind != WHOLE else"),
         scenario="scenarios/check/tables.yaml",
         origin="blind-2",
         first_result=FirstResult("missed", 67, "tables"),
@@ -347,14 +347,14 @@ MUTANTS: tuple[Mutant, ...] = (
         (),
         edit(
             Compactions._commit,
-            "    yield from self._log.commit(self.state.encoded(), since_roll=since_roll)\n"
+            "    yield from self._log.commit(self.state.encode(), since_roll=since_roll)\n"
             "    for name in (*unneeded, *old):\n"
             "        self._blocks.forget(name)\n"
             "        yield from self._log.remove(name)\n",
             "    for name in (*unneeded, *old):\n"
             "        self._blocks.forget(name)\n"
             "        yield from self._log.remove(name)\n"
-            "    yield from self._log.commit(self.state.encoded(), since_roll=since_roll)\n",
+            "    yield from self._log.commit(self.state.encode(), since_roll=since_roll)\n",
         ),
         scenario="scenarios/check/tables.yaml",
         origin="blind-2",

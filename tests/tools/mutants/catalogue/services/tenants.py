@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN1",),
         "instances",
-        edit(InstanceRequests._instance, " or instance.user != user", ""),
+        edit(InstanceRequests._get_instance, " or instance.user != user", ""),
     ),
     _m(
         403,
@@ -138,6 +138,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("OD4", "TN3"),
         "queries",
-        edit(Queries._ended, "if query.id in self._running[project]:", "if False:"),
+        edit(Queries._on_query_ended, "if query.id in self._running[project]:", "if False:"),
     ),
 )
