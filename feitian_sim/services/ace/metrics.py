@@ -96,19 +96,21 @@ def _find_leave_times_s(tables: Tables) -> dict[tuple[str, str], float]:
 
 
 def _measure_instances(tables: Tables) -> Measured:
-    ordered_s = _find_first_times_s(tables, _REQUESTED, _SERVING)
-    if not ordered_s:
+    requested_s = _find_first_times_s(tables, _REQUESTED, _SERVING)
+    if not requested_s:
         return None
-    left_s = [time_s for instance, time_s in _find_leave_times_s(tables).items() if instance in ordered_s]
+    left_s = [time_s for instance, time_s in _find_leave_times_s(tables).items() if instance in requested_s]
     instants_s = tables.warmup_s + (np.arange(_INSTANTS) + 0.5) * (tables.duration_s - tables.warmup_s) / _INSTANTS
-    counts: Floats = np.searchsorted(sorted(ordered_s.values()), instants_s).astype(np.float64)
+    counts: Floats = np.searchsorted(sorted(requested_s.values()), instants_s).astype(np.float64)
     return counts - np.searchsorted(sorted(left_s), instants_s)
 
 
 def _measure_start_times(tables: Tables) -> Measured:
-    over = _find_first_times_s(tables, _SERVING) | _find_leave_times_s(tables)
+    ended_s = _find_first_times_s(tables, _SERVING) | _find_leave_times_s(tables)
     found = [
-        (time_s, math.inf) for instance, time_s in _find_first_times_s(tables, _REQUESTED).items() if instance not in over
+        (time_s, math.inf)
+        for instance, time_s in _find_first_times_s(tables, _REQUESTED).items()
+        if instance not in ended_s
     ]
     found += zip(tables.column(_SERVING, "start_s").tolist(), tables.column(_SERVING, "time_s").tolist(), strict=True)
     return lengths(found, tables) if found else None
@@ -119,8 +121,8 @@ def _measure_release_times(tables: Tables) -> Measured:
     started, ended = tables.columns(_STARTED), tables.columns(_ENDED)
     if not started:
         return None
-    over = rows(ended, outcome=("done", "rolled-back")) if ended else {}
-    took = over["time_s"] - over["start_s"] if over else np.zeros(0)
+    finished = rows(ended, outcome=("done", "rolled-back")) if ended else {}
+    took = finished["time_s"] - finished["start_s"] if finished else np.zeros(0)
     known = list(zip(ended["application"].tolist(), ended["start_s"].tolist(), strict=True)) if ended else []
     starts = zip(started["application"].tolist(), started["time_s"].tolist(), strict=True)
     still = [tables.duration_s - time_s for name, time_s in starts if (name, time_s) not in known]

@@ -159,7 +159,7 @@ class ApplicationServer:
         self._threads.change(-1)
         self._admission.done(started_ns, visit.page)
         if self._is_closed and not self._admission.busy:
-            self._on_drained()
+            self._finish_closing()
 
     # Shutdown
 
@@ -170,11 +170,11 @@ class ApplicationServer:
             return
         self._is_closed, self._closed_ns = True, self._sim.now
         if self._admission.busy:
-            self._owner.call_later(self._config.routing.attempt_timeout, self._on_drained)
+            self._owner.call_later(self._config.routing.attempt_timeout, self._finish_closing)
         else:
-            self._on_drained()
+            self._finish_closing()
 
-    def _on_drained(self) -> None:
+    def _finish_closing(self) -> None:
         closing, self._closing = self._closing, []
         if closing:
             waited_ns, max_ns = self._sim.now - self._closed_ns, self._config.routing.attempt_timeout

@@ -10,13 +10,13 @@ from feitian_sim.kernel.measures.metric import Tables, rows
 
 def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """Yield the applications that have had no healthy instance for a long time."""
-    ordered, before_s = tables.columns("ace.instance_requested"), silent_since_s(tables)
-    for name in dict.fromkeys(ordered["application"].tolist()) if ordered else ():
+    requested, before_s = tables.columns("ace.instance_requested"), silent_since_s(tables)
+    for name in dict.fromkeys(requested["application"].tolist()) if requested else ():
         sampled = rows(tables.columns("ace.sampled"), application=name)
         if not sampled or not len(sampled["time_s"]):
             continue
         serving = sampled["time_s"][sampled["healthy"] > 0].tolist()
-        last_s = serving[-1] if serving else float(rows(ordered, application=name)["time_s"][0])
+        last_s = serving[-1] if serving else float(rows(requested, application=name)["time_s"][0])
         present = sampled["time_s"] == sampled["time_s"][-1]
         is_wanted = bool((sampled["starting"][present] + sampled["unhealthy"][present]).any())
         if is_wanted and last_s < before_s:

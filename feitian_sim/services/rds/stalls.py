@@ -10,11 +10,11 @@ from feitian_sim.kernel.measures.metric import Tables, rows
 
 def find_stalls(tables: Tables) -> Iterator[Stalled]:
     """The databases whose primary has never served."""
-    ordered, before_s = tables.columns("rds.database_requested"), silent_since_s(tables)
-    if not ordered:
+    requested, before_s = tables.columns("rds.database_requested"), silent_since_s(tables)
+    if not requested:
         return
     served = dict.fromkeys(tables.column("rds.primary_ready", "database").tolist())
-    for name, since_s in zip(ordered["database"].tolist(), ordered["time_s"].tolist(), strict=True):
+    for name, since_s in zip(requested["database"].tolist(), requested["time_s"].tolist(), strict=True):
         cause = next((text for kind in _REASONS if (text := _last_error(tables, kind, name))), "")
         if name not in served and (since_s < before_s or cause):
             reason = cause or "no primary serves it"

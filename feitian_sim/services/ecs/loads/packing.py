@@ -137,7 +137,8 @@ class InstancePacking:
         self._sim.emit(
             HostsPacked(
                 self.name, requested_percent, is_end, self.placed, self.rejected, len(hosts), self._used, self._peak_used,
-                capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *estimate_stranded(hosts),
+                capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU],
+                *estimate_stranded(hosts),
             )
         )  # fmt: skip
 

@@ -49,8 +49,8 @@ class FragmentationGradientDescent(HostPolicy):
         if not len(hosts.gpu_devices):
             return lowest(hosts, np.zeros(len(hosts)), allowed)
 
-        def score(some: Integers) -> Floats:
-            growth = self._estimate_growth(hosts, need, some).min(axis=0)
+        def score(indexes: Integers) -> Floats:
+            growth = self._estimate_growth(hosts, need, indexes).min(axis=0)
             return -points(1 / (1 + portable_math.exps(np.clip(growth, -_SURE, _SURE))))
 
         return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
@@ -59,50 +59,50 @@ class FragmentationGradientDescent(HostPolicy):
         """Return the host's GPU on which a fractional request would increase fragmentation least."""
         return int(self._estimate_growth(hosts, need, np.array([host]))[:, 0].argmin())
 
-    def _estimate_growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:
-        """Return how much the placement would increase fragmentation, in GPUs, on each of the hosts ``some``.
+    def _estimate_growth(self, hosts: HostTable, need: Need, indexes: Integers) -> Floats:
+        """Return how much the placement would increase fragmentation, in GPUs, on each of the hosts ``indexes``.
 
         All these hosts have room for the instance. The result has a row for each GPU on which a fractional request may be
         placed.
         """
-        usual = hosts.expected.most_frequent(self.coverage)
-        parts = [some[at : at + _AT_ONCE] for at in range(0, len(some), _AT_ONCE)]
-        return np.concatenate([_estimate_batch_growth(hosts, need, part, usual) for part in parts], axis=1)
+        frequent = hosts.expected.most_frequent(self.coverage)
+        parts = [indexes[at : at + _AT_ONCE] for at in range(0, len(indexes), _AT_ONCE)]
+        return np.concatenate([_estimate_batch_growth(hosts, need, part, frequent) for part in parts], axis=1)
 
 
-def _estimate_batch_growth(hosts: HostTable, need: Need, some: Integers, usual: FrequentNeeds) -> Floats:
-    free, gpus = hosts.free[:, some], hosts.gpu_devices[:, some]
+def _estimate_batch_growth(hosts: HostTable, need: Need, indexes: Integers, frequent: FrequentNeeds) -> Floats:
+    free, gpus = hosts.free[:, indexes], hosts.gpu_devices[:, indexes]
     if 0 < need.gpu_thousandths < WHOLE_GPU:
         has_room = gpus >= need.gpu_thousandths
         # Case n puts the share on GPU n.
         then = gpus[:, None] - need.gpu_thousandths * np.eye(len(gpus), dtype=np.int64)[:, :, None]
     else:
-        has_room = np.ones((1, len(some)), dtype=np.bool_)
+        has_room = np.ones((1, len(indexes)), dtype=np.bool_)
         is_whole = gpus == WHOLE_GPU
         is_taken = is_whole & (is_whole.cumsum(axis=0) * WHOLE_GPU <= need.gpu_thousandths)
         then = np.where(is_taken, 0, gpus)[:, None]
     left = free - np.array([need.millicores, need.memory_bytes, need.gpu_thousandths])[:, None]
     # The first case is the state before the placement.
     free = np.stack([free] + [left] * then.shape[1], axis=1)
-    useless = _sum_unusable_gpus(hosts, some, free, np.concatenate([gpus[:, None], then], axis=1), usual)
-    return np.where(has_room, (useless[1:] - useless[0]) / (usual.requests * WHOLE_GPU), np.inf)
+    useless = _sum_unusable_gpus(hosts, indexes, free, np.concatenate([gpus[:, None], then], axis=1), frequent)
+    return np.where(has_room, (useless[1:] - useless[0]) / (frequent.requests * WHOLE_GPU), np.inf)
 
 
 def _sum_unusable_gpus(
-    hosts: HostTable, some: Integers, free: Integers, gpus: Integers, usual: FrequentNeeds
+    hosts: HostTable, indexes: Integers, free: Integers, gpus: Integers, frequent: FrequentNeeds
 ) -> Integers:
-    """Return the free but unusable GPU thousandths on the hosts ``some``, summed over the typical requests.
+    """Return the free but unusable GPU thousandths on the hosts ``indexes``, summed over the typical requests.
 
     ``free`` and ``gpus`` are as in the host table, but with several alternative states for each host. Their axes are
     (resource or GPU, alternative, host).
     """
-    cpu, memory, gpu, counts = usual.rows[:, :, None, None]
+    cpu, memory, gpu, counts = frequent.rows[:, :, None, None]
     share = np.minimum(gpu, WHOLE_GPU)
     is_usable = gpus >= share[:, None]
     has_room = (is_usable.sum(axis=1) * share >= gpu) & (free[CPU] >= cpu) & (free[MEMORY] >= memory) & (gpu > 0)
-    for number, need in enumerate(usual.needs):
+    for number, need in enumerate(frequent.needs):
         if need.gpu_models:
-            has_room[number] &= hosts.has_model(need.gpu_models)[some]
+            has_room[number] &= hosts.has_model(need.gpu_models)[indexes]
     usable = np.where(has_room, (gpus * is_usable).sum(axis=1), 0)
     useless: Integers = (counts * (free[GPU] - usable)).sum(axis=0)
     return useless
@@ -113,14 +113,16 @@ def estimate_stranded(hosts: HostTable) -> tuple[int, int]:
 
     The next instance is drawn from the typical requests.
     """
-    usual = hosts.expected.most_frequent()
+    frequent = hosts.expected.most_frequent()
     cores = 0
-    for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
+    for need, count in zip(frequent.needs, frequent.rows[3].tolist(), strict=True):
         cores += count * int(hosts.free[CPU][~hosts.can_fit(need)].clip(0).sum())
     gpus = 0
     for at in range(0, len(hosts) if hosts.free[GPU].any() else 0, _AT_ONCE):
-        some = np.arange(at, min(at + _AT_ONCE, len(hosts)))
+        indexes = np.arange(at, min(at + _AT_ONCE, len(hosts)))
         gpus += int(
-            _sum_unusable_gpus(hosts, some, hosts.free[:, None, some], hosts.gpu_devices[:, None, some], usual).sum()
+            _sum_unusable_gpus(
+                hosts, indexes, hosts.free[:, None, indexes], hosts.gpu_devices[:, None, indexes], frequent
+            ).sum()
         )
-    return cores // usual.requests, gpus // usual.requests
+    return cores // frequent.requests, gpus // frequent.requests

@@ -338,7 +338,7 @@ def _to_date(node: Expr, value: Expr, form: Expr | None = None) -> Expr:
     return call("TRY_STRPTIME", value, _format(form), kind=exp.DType.DATETIME)
 
 
-def _rewrite_as_call(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callable[[Any], Expr]:
+def _make_call_rewriter(name: str, kind: exp.DType = exp.DType.BIGINT) -> Callable[[Any], Expr]:
     return lambda node: call(name, node.this, kind=kind)
 
 
@@ -401,9 +401,9 @@ CHANGES: tuple[tuple[Any, Callable[[Any], Expr]], ...] = (
     (exp.ArrayAgg, _list),
     (exp.ArrayUniqueAgg, _set),
     (exp.TsOrDsAdd, lambda node: _as(exp.DType.DATE, node)),
-    (exp.DayOfWeek, _rewrite_as_call("mc_dayofweek")),
-    (exp.WeekOfYear, _rewrite_as_call("mc_weekofyear")),
-    (exp.LastDay, _rewrite_as_call("mc_last_day", exp.DType.DATE)),
+    (exp.DayOfWeek, _make_call_rewriter("mc_dayofweek")),
+    (exp.WeekOfYear, _make_call_rewriter("mc_weekofyear")),
+    (exp.LastDay, _make_call_rewriter("mc_last_day", exp.DType.DATE)),
     ((exp.Quarter, exp.Hour, exp.Minute, exp.Second), _cast_time_argument),
     (exp.Lateral, _rewrite_lateral),
     (exp.Select, _rewrite_views),

@@ -85,7 +85,7 @@ class LevelledCompaction(CompactionPolicy):
                 fullest, maximum = level, fill
         if fullest:
             return _merge_into_next_level([_find_least_overlapping(levels[fullest], levels.get(fullest + 1, ()))], files)
-        return _choose_foreign_row_cleanup(files) or self._choose_by_deletions(files)
+        return _choose_cut_file(files) or self._choose_by_deletions(files)
 
     def _choose_by_deletions(self, files: Files) -> Compaction | None:
         """Choose a compaction for a file in which at least half of the entries are deletion markers.
@@ -142,7 +142,7 @@ class TieredCompaction(CompactionPolicy):
         if files and 2 * sum([file.deletions for file in files]) >= sum([file.rows for file in files]):
             oldest = max(files, key=lambda file: file.age)
             return Compaction(tuple(files), oldest.level, oldest.run)
-        return _choose_foreign_row_cleanup(files)
+        return _choose_cut_file(files)
 
     def level_of(self, size_bytes: int) -> int:
         """Return the level whose sorted runs have about this size."""
@@ -183,6 +183,6 @@ def _find_least_overlapping(held: Files, below: Files) -> FileMeta:
     return min(held, key=lambda file: (ratio(file), file.low))
 
 
-def _choose_foreign_row_cleanup(files: Files) -> Compaction | None:
+def _choose_cut_file(files: Files) -> Compaction | None:
     """Choose a compaction that removes other partitions' rows from a file, as HBase does after a split."""
     return next((Compaction((file,), file.level, file.run) for file in files if file.is_cut), None)

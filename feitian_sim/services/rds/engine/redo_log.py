@@ -213,7 +213,7 @@ class RedoLog:
         return self._position, self._seal
 
     def has_room(self, size_bytes: int) -> bool:
-        """Return whether the log has space for ``size_bytes``. If not, :meth:`await_room` waits for a checkpoint to free some.
+        """Return whether the log has space for ``size_bytes``. If not, :meth:`await_room` waits for a checkpoint.
 
         Call this before changing the pages. A checkpoint writes no page whose redo record is not durable, so it would
         deadlock with a record that waits for space.

@@ -63,7 +63,7 @@ def _instances_are_cut_off(patch: Patch, hit: Hit) -> None:
             hit()
         self._closing.append(done)
         self._is_closed, self._closed_ns = True, self._sim.now
-        self._on_drained()
+        self._finish_closing()
 
     patch.setattr(ApplicationServer, "close", at_once)
 
