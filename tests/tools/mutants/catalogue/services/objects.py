@@ -69,8 +69,8 @@ MUTANTS = (
         expected=(),
         plant=edit(
             Uploads._add,
-            '(_STATE, ""), (_column(number), None if old is None else encoded(old)))',
-            "(_column(number), None if old is None else encoded(old)),)",
+            '(_STATE, ""), (_column(number), None if old is None else encode_version(old)))',
+            "(_column(number), None if old is None else encode_version(old)),)",
         ),
         scenario="scenarios/check/objects.yaml",
         origin="blind-1",
