@@ -324,7 +324,7 @@ class PanguCell:
             numbers = np.arange(table.count, dtype=np.int32).repeat(table.code.width).reshape(table.count, -1)
             stripes = datasets.by_chunk(numbers, self._dataset.chunk_count, table.code)[:, 0].astype(np.int64)
             for replicas in self.local_replicas.values():
-                replicas.preloaded_stripe = table.preloaded_members
+                replicas.preloaded_stripe = table.list_preloaded_members
         # Looking lengths up misses the processor's cache for each replica, so servers with only full chunks do not.
         full = int(chunk_lengths.max())
         has_short = counted(placed[chunk_lengths != full], len(held)).tolist()
@@ -532,7 +532,7 @@ class ActiveMaster:
 
     def _receive_close(self, server: int) -> None:
         if (core := self._masters.core) is not None:
-            self._masters.run(core.connection_closed(server, self._sim.now))
+            self._masters.run(core.on_connection_closed(server, self._sim.now))
 
     def catch_up(self) -> None:
         """Give the master the disk use that unsimulated heartbeats would have reported; call before a decision."""

@@ -8,7 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel import MIB, ScenarioError, Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.recovery.repair_plan import PieceRepair, RepairPlan, checked_trees
+from feitian_sim.pangu.recovery.repair_plan import PieceRepair, RepairPlan, route_and_check
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.process_lock import exclusive
 
@@ -72,7 +72,7 @@ def check_repair_plan(plan: RepairPlan) -> None:
         helpers = {2 * number + 1: 1 + 7 * min(number, 18) % 23 for number in range(count)}
         repair = PieceRepair(length_bytes, helpers, 0, view)
         try:
-            assert checked_trees(plan, repair) == checked_trees(plan, repair), "the same repair gives different trees"
+            assert route_and_check(plan, repair) == route_and_check(plan, repair), "the same repair gives different trees"
         except ScenarioError as error:
             raise AssertionError(str(error)) from None
         assert np.shape(plan.rank_servers(view, 0)) == (view.count,), "rank_servers must return a cost for each server"

@@ -109,7 +109,7 @@ def read_nuwa(server: Any) -> object:
 def read_pangu(server: Any) -> object:
     state = server.term.core.context.state
     tree = state.namespace
-    files = [(folder, sorted((path, tree.writer(path)) for path, _ in held)) for folder, held in tree.made()]
+    files = [(folder, sorted((path, tree.writer(path)) for path, _ in held)) for folder, held in tree.list_directories()]
     return sorted(files), state.roster.mode(9) == "in-service"
 
 

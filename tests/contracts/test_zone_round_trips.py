@@ -103,7 +103,9 @@ check: {{profile: none}}
     assert platform.run().violation is None
     assert platform.datacenter.machine(placed[-1].host).zone == zone
     context = platform.cell(PanguCell).masters.core.context
-    zones = {tuple(machines[server].zone for server in context.group(chunk)) for chunk in context.state.chunks.blocks}
+    zones = {
+        tuple(machines[server].zone for server in context.list_holders(chunk)) for chunk in context.state.chunks.blocks
+    }
     assert zones == {(zone,) * 3}
 
 

@@ -14,7 +14,7 @@ DATASET = {"bytes": "20GB", "file_size": "256MiB"}
 def test_p3_a_dead_server_is_found_and_its_replicas_restored_elsewhere():
     harness = CellHarness(dataset=DATASET)
     victim = harness.machine(3)
-    held = harness.core.context.locations.held_by(3).tolist()
+    held = harness.core.context.locations.list_chunks_on(3).tolist()
     harness.at(60, victim.crash, "a test")
     harness.run(1800)
     (dead,) = harness.table("pangu.server_dead")
@@ -35,16 +35,16 @@ def test_p3_a_machine_without_a_working_disk_gets_no_replicas_until_it_has_a_new
     harness.at(60, disk.fail, "a test")
     harness.run(600)
     count = harness.core.context.state.chunks.count
-    assert (harness.core.context.locations.live(count) == 3).all()
-    assert not len(harness.core.context.locations.held_by(3))
+    assert (harness.core.context.locations.count_live(count) == 3).all()
+    assert not len(harness.core.context.locations.list_chunks_on(3))
     disk.replace()
     harness.do(harness.client().write_file("/new", 20 * 64 * MIB))
-    assert len(harness.core.context.locations.held_by(3))
+    assert len(harness.core.context.locations.list_chunks_on(3))
 
 
 def test_p3_a_server_that_comes_back_keeps_what_is_good_and_drops_the_rest():
     harness = CellHarness(dataset=DATASET, repair={"per_cluster": 2})
-    held = len(harness.core.context.locations.held_by(3))
+    held = len(harness.core.context.locations.list_chunks_on(3))
     harness.at(60, harness.machine(3).crash, "a test")
     harness.at(110, harness.machine(3).restart)
     harness.run(1800)
@@ -55,7 +55,7 @@ def test_p3_a_server_that_comes_back_keeps_what_is_good_and_drops_the_rest():
     count = harness.core.context.state.chunks.count
     # No chunk has too many replicas, and none too few, by the disks and by the books.
     assert all(len(harness.holders(chunk)) == 3 for chunk in range(count))
-    assert (harness.core.context.locations.live(count) == 3).all()
+    assert (harness.core.context.locations.count_live(count) == 3).all()
 
 
 def test_a_replica_that_missed_the_end_of_its_chunk_but_no_byte_of_it_is_good_when_its_server_returns():
@@ -160,7 +160,7 @@ def test_a_master_that_dies_under_load_forgets_nothing_that_it_acknowledged(seed
         assert harness.do(clients[0].read_file(f"/{number}/5")) == [96 * MIB]
     count = harness.core.context.state.chunks.count
     wanted = harness.core.context.state.chunks.present & harness.core.context.state.chunks.sealed
-    assert (harness.core.context.locations.live(count)[wanted] == 3).all()
+    assert (harness.core.context.locations.count_live(count)[wanted] == 3).all()
 
 
 def outage_with(elide: bool) -> tuple[list[dict], list[dict], bool]:
@@ -172,7 +172,7 @@ def outage_with(elide: bool) -> tuple[list[dict], list[dict], bool]:
     harness.at(320, harness.machine(7).crash, "a test")
     harness.run(900)
     count = harness.core.context.state.chunks.count
-    whole = (harness.core.context.locations.live(count) == 3).all()
+    whole = (harness.core.context.locations.count_live(count) == 3).all()
     return harness.table("pangu.server_dead"), harness.table("pangu.server_returned"), bool(whole)
 
 
@@ -209,11 +209,11 @@ def test_a_reader_pays_for_a_dead_server_once_and_not_once_a_chunk():
 
 def test_a_server_at_fault_is_forgiven_after_a_while():
     suspects = SuspectList(for_ns=100)
-    suspects.failed((3, 5), 0)
-    assert suspects.avoided(99) == (3, 5)
-    suspects.answered(5)
-    assert suspects.avoided(99) == (3,)
-    assert suspects.avoided(100) == ()
+    suspects.suspect((3, 5), 0)
+    assert suspects.list_suspects(99) == (3, 5)
+    suspects.clear(5)
+    assert suspects.list_suspects(99) == (3,)
+    assert suspects.list_suspects(100) == ()
 
 
 def test_p4_readers_that_share_disks_are_slow_and_read_nothing_twice():

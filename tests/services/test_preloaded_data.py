@@ -99,7 +99,7 @@ def test_preloaded_blocks_are_read_and_repaired_like_written_ones() -> None:
         harness.do(file.preload(MIB, 4 * MIB) if is_preloaded else file.write(MIB, 4 * MIB))
         harness.do(file.write(MIB, BLOCK, (b"new",)))
         harness.do(file.flush())
-        assert harness.do(file.written()) == [list(range(256, 1280))]
+        assert harness.do(file.list_written()) == [list(range(256, 1280))]
         assert harness.do(file.read(MIB, 2 * BLOCK)) == [(b"new", b"")]
         assert harness.do(timed(harness.sim, file.read(2 * MIB, BLOCK)))[0] == pytest.approx(SEEK_S, rel=0.1)
         assert harness.do(timed(harness.sim, file.read(0, BLOCK)))[0] < SEEK_S / 10

@@ -134,7 +134,7 @@ class BlockReplicas:
             call.reply(Failed("another master has been elected since"))
         elif not self._is_late(call):
             try:
-                disk = self._disk_for(order)
+                disk = self._choose_disk(order)
                 disk.admit(0)
             except SimulatedError as error:
                 call.reply(Failed(str(error)))
@@ -149,17 +149,17 @@ class BlockReplicas:
         newest = max(0 if known is None else known.version, 0 if replica is None else replica.version)
         is_made = known is not None and (not order.make or known.table.version == order.version)
         if known is not None and known.version == order.version and is_made:
-            call.reply(self._taken(order))
+            call.reply(self._confirm_version(order))
         elif newest > order.version or (order.make and newest == order.version):
             call.reply(Failed("the replica is newer"))
         else:
             return False
         return True
 
-    def _disk_for(self, order: OpenReplica) -> Disk:
+    def _choose_disk(self, order: OpenReplica) -> Disk:
         """The disk of the replica, or one with room for it. Raises :class:`SimulatedError`."""
         if order.make:
-            return self._replicas.emptiest_disk(order.length_bytes)
+            return self._replicas.find_emptiest_disk(order.length_bytes)
         return self._replicas.disk_for_write(order.chunk, 0)
 
     def _take_version(self, call: IncomingCall, disk: Disk) -> None:
@@ -169,7 +169,7 @@ class BlockReplicas:
         if order.make:
             try:
                 # Choose again: all commands that waited for this sync saw the same emptiest disk.
-                disk = self._disk_for(order)
+                disk = self._choose_disk(order)
                 if not self._settle(disk):
                     return
                 self._make(order, disk)
@@ -186,15 +186,15 @@ class BlockReplicas:
             before = self._open.get(order.chunk)
             recent = {} if before is None else before.recent
             self._open[order.chunk] = _OpenReplica(order.version, disk, order.length_bytes, replica.blocks, recent=recent)
-        call.reply(self._taken(order))
+        call.reply(self._confirm_version(order))
 
-    def _taken(self, order: OpenReplica) -> VersionTaken:
+    def _confirm_version(self, order: OpenReplica) -> VersionTaken:
         return VersionTaken(order.chunk, order.version, order.length_bytes)
 
     def _make(self, order: OpenReplica, disk: Disk) -> None:
         """Create a new replica, replacing any existing one. Raises :class:`SimulatedError` if there is no room."""
         chunk = order.chunk
-        self.dropped(chunk)
+        self.on_replica_dropped(chunk)
         if self._replicas.store.get(chunk) is not None:
             self._replicas.drop(np.array([chunk], dtype=np.int64))
         self._replicas.allocate(disk, order.length_bytes, is_copy=order.make == "copy")
@@ -207,7 +207,7 @@ class BlockReplicas:
 
     # Clients
 
-    def _served(self, call: IncomingCall) -> _OpenReplica | None:
+    def _find_or_reject(self, call: IncomingCall) -> _OpenReplica | None:
         """Return the open replica that a call requests, or reject the call and return None."""
         return self._find_open(call.message.chunk, call.message.version, call.reply)
 
@@ -277,19 +277,19 @@ class BlockReplicas:
             reply(BlocksTaken())
 
     def _serve_preload(self, call: IncomingCall) -> None:
-        found = self._served(call)
+        found = self._find_or_reject(call)
         if found is not None:
             found.table.preloaded = call.message.blocks
             call.reply(BlocksTaken())
 
     def _serve_flush(self, call: IncomingCall) -> None:
-        found = self._served(call)
+        found = self._find_or_reject(call)
         if found is not None and self._config.block_file.write_through:
-            self._flushed(call, found)
+            self._on_flushed(call, found)
         elif found is not None:
-            self._commits.write(found.disk, 0, self._flushed, call, found)
+            self._commits.write(found.disk, 0, self._on_flushed, call, found)
 
-    def _flushed(self, call: IncomingCall, found: _OpenReplica) -> None:
+    def _on_flushed(self, call: IncomingCall, found: _OpenReplica) -> None:
         if self._settle(found.disk):
             found.table.settled = max(found.table.settled, call.message.settled)
             call.reply(BlocksTaken())
@@ -303,7 +303,7 @@ class BlockReplicas:
 
     def _read(self, call: IncomingCall) -> None:
         request: ReadBlocks = call.message
-        found = self._served(call)
+        found = self._find_or_reject(call)
         if found is None:
             return
         if found.is_joining:
@@ -321,14 +321,14 @@ class BlockReplicas:
         # A block that was never written need not be read. Only the page cache spares a recently written one the disk,
         # since otherwise a small file would be free to read.
         size_bytes = sum([block.extent.length_bytes for _, block in blocks])
-        size_bytes += found.table.preloaded.unwritten_bytes(places, blocks)
+        size_bytes += found.table.preloaded.count_unwritten_bytes(places, blocks)
         machine, caches = self._endpoint.machine, self._replicas.page_caches
         start = (request.chunk, request.first * request.length_bytes // request.count)
         if size_bytes and caches is not None and caches.read(machine, *start, request.length_bytes):
             size_bytes = 0
         elif size_bytes < request.length_bytes:
             self._endpoint.sim.trace(ReadWithoutDisk, machine.name, request.length_bytes - size_bytes)
-        ticket = None if request.entry is None else self._cancellation.ticket(call, size_bytes)
+        ticket = None if request.entry is None else self._cancellation.create_ticket(call, size_bytes)
         if call.answered:
             return
         reply = BlocksRead(blocks, request.length_bytes)
@@ -354,7 +354,7 @@ class BlockReplicas:
             sim.emit(ReplicaServed(self._endpoint.machine.name, call.message.chunk, call.sender, sim.now, is_sound, ""))
 
     def _serve_compare(self, call: IncomingCall) -> None:
-        found = self._served(call)
+        found = self._find_or_reject(call)
         if found is None:
             return
         settled, blocks = found.table.settled, found.all()
@@ -416,40 +416,40 @@ class BlockReplicas:
             self._address_of(order.source),
             PullBlocks(order.chunk, order.version, found.disk.name, rate_bps, order.purposes),
             self._config.client.data_deadline + _TIMEOUT * at_rate_ns,
-            partial(self._pulled, call, found),
-            partial(self._unanswered, call, found),
+            partial(self._on_pulled, call, found),
+            partial(self._on_pull_failed, call, found),
         )
         call.depend_on(pull)
 
-    def _pulled(self, call: IncomingCall, found: _OpenReplica, reply: BlocksRead | BlocksRefused) -> None:
+    def _on_pulled(self, call: IncomingCall, found: _OpenReplica, reply: BlocksRead | BlocksRefused) -> None:
         chunk = call.message.chunk
         if isinstance(reply, BlocksRefused):
-            self._copy_failed(call, found, reply.reason, is_damaged=reply.damaged)
+            self._fail_copy(call, found, reply.reason, is_damaged=reply.damaged)
         elif not all(block.is_sound for _, block in reply.blocks):
-            self._copy_failed(call, found, "what arrived does not match its checksums")
+            self._fail_copy(call, found, "what arrived does not match its checksums")
         elif self._open.get(chunk) is not found:
-            self._copy_failed(call, found, "the replica was dropped")
+            self._fail_copy(call, found, "the replica was dropped")
         else:
             for place, block in reply.blocks:
                 found.table.put(place, block)
             found.table.settled = reply.settled
             if reply.preloaded.count:
                 found.table.preloaded = reply.preloaded
-            self._commits.write(found.disk, 0, self._copied, call, found, reply.moved_bytes)
+            self._commits.write(found.disk, 0, self._on_copied, call, found, reply.moved_bytes)
 
-    def _unanswered(self, call: IncomingCall, found: _OpenReplica, error: CallError) -> None:
-        self._copy_failed(call, found, str(error))
+    def _on_pull_failed(self, call: IncomingCall, found: _OpenReplica, error: CallError) -> None:
+        self._fail_copy(call, found, str(error))
 
-    def _copy_failed(self, call: IncomingCall, found: _OpenReplica, reason: str, *, is_damaged: bool = False) -> None:
+    def _fail_copy(self, call: IncomingCall, found: _OpenReplica, reason: str, *, is_damaged: bool = False) -> None:
         self._give_up(call.message.chunk, found)
         call.reply(CloneFailed(call.message.chunk, reason, is_damaged))
 
-    def _copied(self, call: IncomingCall, found: _OpenReplica, moved_bytes: int) -> None:
+    def _on_copied(self, call: IncomingCall, found: _OpenReplica, moved_bytes: int) -> None:
         chunk = call.message.chunk
         if not self._settle(found.disk):
             return
         if self._open.get(chunk) is not found:
-            self._copy_failed(call, found, "the replica was dropped")
+            self._fail_copy(call, found, "the replica was dropped")
             return
         found.is_joining = False
         self._replicas.put_blocks(chunk, found.version, found.disk, found.length_bytes, found.table)
@@ -457,7 +457,7 @@ class BlockReplicas:
 
     def _serve_pull(self, call: IncomingCall) -> None:
         request: PullBlocks = call.message
-        found = self._served(call)
+        found = self._find_or_reject(call)
         if found is None:
             return
         blocks = tuple(found.all().items())
@@ -499,14 +499,14 @@ class BlockReplicas:
             del self._open[chunk]
             found.disk.release(found.length_bytes)
 
-    def dropped(self, chunk: int) -> None:
+    def on_replica_dropped(self, chunk: int) -> None:
         """Stop serving the replica of ``chunk``, which is being removed."""
         found = self._open.get(chunk)
         if found is not None:
             self._give_up(chunk, found)
             self._open.pop(chunk, None)
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Forget the open replicas on a failed disk."""
         self._recovered.pop(disk, None)
         for chunk in [chunk for chunk, found in self._open.items() if found.disk is disk]:

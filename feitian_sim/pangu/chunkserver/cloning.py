@@ -101,16 +101,16 @@ class Cloning:
         self._rooms: dict[int, _Reservation] = {}
         self._owner.on_death(self._release_all)
         replicas.incoming.append(lambda: ((chunk, room.disk) for chunk, room in self._rooms.items()))
-        endpoint.serve(CloneChunk, self._serve, BE_SERVER)
+        endpoint.serve(CloneChunk, self._serve_clone, BE_SERVER)
 
-    def _serve(self, call: IncomingCall) -> None:
+    def _serve_clone(self, call: IncomingCall) -> None:
         order: CloneChunk = call.message
         if self._blocks.is_joining(order.chunk):
             self._blocks.copy(call)
             return
         rejected = "a clone of it is in progress here" if order.chunk in self._rooms else ""
         self._replicas.note_pieces(order.members, order.members)
-        taken = self._replicas.disks_of_stripe(order.chunk)
+        taken = self._replicas.list_stripe_disks(order.chunk)
         disk = reserve_space(call, self._fence, self._replicas, rejected, taken, order.disk)
         if disk is None:
             return
@@ -132,12 +132,12 @@ class Cloning:
             self._address_of(order.source),
             request,
             self._call_ns + _TIMEOUT * at_rate_ns,
-            partial(self._pulled, call),
-            partial(self._unanswered, call),
+            partial(self._on_pulled, call),
+            partial(self._on_pull_failed, call),
         )
         call.depend_on(pull)
 
-    def _pulled(self, call: IncomingCall, reply: ChunkPulled | PullRefused) -> None:
+    def _on_pulled(self, call: IncomingCall, reply: ChunkPulled | PullRefused) -> None:
         order: CloneChunk = call.message
         if isinstance(reply, PullRefused):
             self._fail(call, reply.reason, damaged=reply.damaged)
@@ -153,7 +153,7 @@ class Cloning:
                 room.disk,
                 self._config,
                 self._owner,
-                partial(self._synced, call, reply),
+                partial(self._on_synced, call, reply),
                 size_bytes=reply.moved_bytes,
                 data_count=order.data_count,
             )
@@ -163,10 +163,10 @@ class Cloning:
         if sim.facts.wants(CloneStored):
             sim.emit(CloneStored(self._endpoint.machine.name, order.chunk, pulled.moved_bytes, took_ns, order.rate_bps))
 
-    def _unanswered(self, call: IncomingCall, error: CallError) -> None:
+    def _on_pull_failed(self, call: IncomingCall, error: CallError) -> None:
         self._fail(call, str(error))
 
-    def _synced(self, call: IncomingCall, pulled: ChunkPulled) -> None:
+    def _on_synced(self, call: IncomingCall, pulled: ChunkPulled) -> None:
         order: CloneChunk = call.message
         room = self._rooms.pop(order.chunk, None)
         if room is None:
@@ -189,7 +189,7 @@ class Cloning:
             room.disk.release(room.size_bytes)
         call.reply(CloneFailed(call.message.chunk, reason, damaged))
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Abort the clones that were being written to a failed disk."""
         for chunk, room in list(self._rooms.items()):
             if room.disk is disk:

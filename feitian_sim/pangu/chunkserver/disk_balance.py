@@ -24,7 +24,7 @@ from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
 _MAX_CHECKS = 32
 
 
-def fullest_and_emptiest(
+def find_fullest_and_emptiest(
     used_bytes: Sequence[int], capacity_bytes: Sequence[int], threshold: float
 ) -> tuple[int, int, int] | None:
     """Return the indexes of the fullest and emptiest disks and the most bytes to move, or None if balanced.
@@ -82,11 +82,11 @@ class DiskBalancer:
     def _check(self) -> None:
         self._owner.call_later(self._config.interval, self._check)
         if self._job is None:
-            self._next()
+            self._start_next_copy()
 
-    def _next(self) -> None:
+    def _start_next_copy(self) -> None:
         disks = [disk for disk in self._replicas.machine.disks if not disk.failed]
-        found = fullest_and_emptiest(
+        found = find_fullest_and_emptiest(
             [disk.used_bytes for disk in disks], [disk.capacity_bytes for disk in disks], self._config.threshold
         )
         if found is None:
@@ -112,8 +112,8 @@ class DiskBalancer:
             cap_bps=self._config.bandwidth,
             traffic_class="background",
             owner=self._owner,
-            on_done=partial(self._copied, job),
-            on_fail=partial(self._failed, job),
+            on_done=partial(self._on_copied, job),
+            on_fail=partial(self._on_copy_failed, job),
         )
 
     def _choose(self, source: Disk, target: Disk, max_bytes: int) -> tuple[int, Replica] | None:
@@ -123,7 +123,7 @@ class DiskBalancer:
         """
         chunks = map(int, self._replicas.store.on_disk(source.index))
         for chunk in islice(
-            (chunk for chunk in chunks if target not in self._replicas.disks_of_stripe(chunk)), _MAX_CHECKS
+            (chunk for chunk in chunks if target not in self._replicas.list_stripe_disks(chunk)), _MAX_CHECKS
         ):
             replica = self._replicas.store.get(chunk)
             if replica is None or not self._replicas.is_intact(chunk, replica.version) or self._is_writing(chunk):
@@ -135,29 +135,29 @@ class DiskBalancer:
                 return chunk, replica
         return None
 
-    def _copied(self, job: _Job, _: object) -> None:
+    def _on_copied(self, job: _Job, _: object) -> None:
         if self._job is job:
-            job.target.sync(self._owner, self._synced, job)
+            job.target.sync(self._owner, self._on_synced, job)
 
-    def _synced(self, job: _Job) -> None:
+    def _on_synced(self, job: _Job) -> None:
         if self._job is not job:
             return
         self._end_job(job)
         unchanged = self._replicas.store.get(job.chunk) == job.replica and not self._is_writing(job.chunk)
-        if not unchanged or job.target in self._replicas.disks_of_stripe(job.chunk):
+        if not unchanged or job.target in self._replicas.list_stripe_disks(job.chunk):
             job.target.release(job.replica.length_bytes)
             return
         self._replicas.change_disk(job.chunk, job.target)
         size_bytes = job.replica.length_bytes
         server = self._replicas.machine.name
         self._sim.emit(DiskMoved(job.chunk, server, job.source.name, job.target.name, size_bytes, job.started_ns))
-        self._next()
+        self._start_next_copy()
 
-    def _failed(self, job: _Job, *_: object) -> None:
+    def _on_copy_failed(self, job: _Job, *_: object) -> None:
         if self._job is job:
             self._release()
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Abort the current copy if it reads from or writes to the failed disk."""
         if self._job is not None and disk in (self._job.source, self._job.target):
             self._release()

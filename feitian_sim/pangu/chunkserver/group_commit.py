@@ -31,7 +31,7 @@ class GroupCommit:
         """Write to a healthy disk and call ``callback(*args)`` when the data is durable.
 
         With 0 bytes, the callback runs when all earlier writes to the disk are durable. If the sync fails, the process
-        stops; if the disk fails, the callback is never called (:meth:`disk_lost`).
+        stops; if the disk fails, the callback is never called (:meth:`on_disk_lost`).
         """
         if size_bytes:
             if disk.unsynced_bytes + size_bytes > disk.config.cache:
@@ -43,15 +43,15 @@ class GroupCommit:
             group[1].append((callback, args))
             return
         calls = [(callback, args)]
-        job = disk.sync(self._owner, self._synced, calls)
+        job = disk.sync(self._owner, self._on_synced, calls)
         if job is not None:
             self._groups[disk] = job, calls
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Forget the pending sync of a failed disk, since it will never complete."""
         self._groups.pop(disk, None)
 
-    def _synced(self, calls: _Calls) -> None:
+    def _on_synced(self, calls: _Calls) -> None:
         for callback, args in calls:
             if self._owner.alive:
                 callback(*args)

@@ -95,9 +95,9 @@ class HotCopies:
 
     # Reading
 
-    def stored(self, chunk: int) -> Stored | None:
+    def get_stored(self, chunk: int) -> Stored | None:
         """Return the local replica of a chunk, or its temporary copy if there is no replica."""
-        found = self._replicas.stored(chunk)
+        found = self._replicas.get_stored(chunk)
         copy = self._copies.get(chunk) if found is None else None
         return found if copy is None else copy.stored
 
@@ -146,8 +146,8 @@ class HotCopies:
             self._address_of(order.source),
             request,
             self._deadline_ns,
-            partial(self._pulled, call, copy),
-            partial(self._failed, call, copy),
+            partial(self._on_pulled, call, copy),
+            partial(self._on_pull_failed, call, copy),
         )
         call.depend_on(pull)
 
@@ -160,7 +160,7 @@ class HotCopies:
             copy.read_ns = self._endpoint.sim.now
             call.reply(Cloned(order.chunk, order.version, order.length_bytes, moved_bytes=0))
 
-    def _pulled(self, call: IncomingCall, copy: _Copy, reply: ChunkPulled | PullRefused) -> None:
+    def _on_pulled(self, call: IncomingCall, copy: _Copy, reply: ChunkPulled | PullRefused) -> None:
         order: CopyHot = call.message
         if isinstance(reply, PullRefused):
             self._give_up(call, copy, reply.reason)
@@ -174,7 +174,7 @@ class HotCopies:
             self._owner.call_later(self._config.window, self._check, order.chunk, copy)
             call.reply(Cloned(order.chunk, reply.version, reply.length_bytes, reply.moved_bytes))
 
-    def _failed(self, call: IncomingCall, copy: _Copy, error: CallError) -> None:
+    def _on_pull_failed(self, call: IncomingCall, copy: _Copy, error: CallError) -> None:
         self._give_up(call, copy, str(error))
 
     def _give_up(self, call: IncomingCall, copy: _Copy, reason: str) -> None:
@@ -191,7 +191,7 @@ class HotCopies:
         copy.disk.release(copy.size_bytes)
         self._endpoint.sim.emit(HotCopyDropped(chunk, self._replicas.machine.name))
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Forget the temporary copies on a failed disk."""
         for chunk in [chunk for chunk, copy in self._copies.items() if copy.disk is disk]:
             del self._copies[chunk]

@@ -20,7 +20,7 @@ from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
 from feitian_sim.pangu.columns import constant, summed
 from feitian_sim.pangu.config.cell import FullAtConfig
 from feitian_sim.pangu.content.blocks import BlockTable
-from feitian_sim.pangu.content.extents import Extent, checksum, overwritten, total_bytes, unwritten
+from feitian_sim.pangu.content.extents import Extent, checksum, lose_write, misdirect_write, total_bytes
 from feitian_sim.pangu.dataset import round_up
 from feitian_sim.pangu.placement.disks import BALANCED_RATIO, disks_by_rank
 from feitian_sim.pangu.placement.room import measure_room
@@ -110,7 +110,7 @@ class LocalReplicas:
             return chunks[good], versions[good], lengths[good]
         return chunks, versions, lengths
 
-    def changed_since(self, changes: int) -> tuple[Ints, Ints, Ints, Ints]:
+    def list_changed_since(self, changes: int) -> tuple[Ints, Ints, Ints, Ints]:
         """Return the replicas that have changed since the store's change number ``changes``.
 
         The result holds the chunks, versions and lengths of the present replicas, and the chunks whose replicas were
@@ -127,7 +127,7 @@ class LocalReplicas:
             np.array([number for number in chunks if found[number] is None], dtype=np.int64),
         )
 
-    def stored(self, chunk: int) -> Stored | None:
+    def get_stored(self, chunk: int) -> Stored | None:
         """Return a replica with its integrity status; None if it is absent or belongs to a random access file."""
         replica = self.store.get(chunk)
         if replica is None or replica.blocks is not None:
@@ -152,7 +152,7 @@ class LocalReplicas:
 
     def are_newer(self, chunks: Ints, versions: Ints) -> npt.NDArray[np.bool_]:
         """Return a mask of the ``chunks`` whose replica is here, is not quarantined, and is above the given version."""
-        is_row, row_versions, _ = self.store.untouched(chunks)
+        is_row, row_versions, _ = self.store.find_untouched(chunks)
         held_versions = np.where(is_row, row_versions, 0).astype(np.int64)
         for place, chunk in enumerate(chunks.tolist()):
             if chunk in self._quarantined:
@@ -173,7 +173,7 @@ class LocalReplicas:
         """Whether the replica is here, and known to be damaged."""
         return chunk in self._quarantined
 
-    def quarantined_chunks(self) -> tuple[int, ...]:
+    def list_quarantined(self) -> tuple[int, ...]:
         """Return the chunks whose local replicas are quarantined."""
         return tuple(self._quarantined)
 
@@ -193,7 +193,7 @@ class LocalReplicas:
         replica = self.store.get(chunk)
         if replica is not None and replica.length_bytes:
             return self.machine.disks[replica.disk]
-        return self.emptiest_disk(length_bytes, limit=self.full_at.writes)
+        return self.find_emptiest_disk(length_bytes, limit=self.full_at.writes)
 
     def allocate(self, disk: Disk, length_bytes: int, *, is_copy: bool) -> None:
         """Reserve space on a disk for a copy or a write, within its limit. Raises :class:`DiskRejected`."""
@@ -202,14 +202,14 @@ class LocalReplicas:
             raise DiskFull(f"{disk.name} has reached pangu.full_at.{'copies' if is_copy else 'writes'}")
         disk.allocate(length_bytes)
 
-    def disk_in_turn(self, length_bytes: int, taken: Collection[Disk] = ()) -> Disk:
+    def choose_disk_in_turn(self, length_bytes: int, taken: Collection[Disk] = ()) -> Disk:
         """Choose the next disk with room among those that are about as empty as the emptiest. Raises :class:`DiskFull`.
 
         The emptiest alone would take all small files until it had caught up with the others, while those stay idle. The
         disks in ``taken`` are not used.
         """
         limit = self.full_at.writes
-        emptiest = self.emptiest_disk(length_bytes, taken, limit=limit)
+        emptiest = self.find_emptiest_disk(length_bytes, taken, limit=limit)
         disks = self.machine.disks
         min_ratio = emptiest.free_bytes / emptiest.capacity_bytes - BALANCED_RATIO
         while True:
@@ -225,7 +225,7 @@ class LocalReplicas:
         """Record that the local copies of ``chunks`` are pieces of the stripe with these ``members``."""
         self._stripes.update(dict.fromkeys(chunks, members))
 
-    def disks_of_stripe(self, chunk: int) -> list[Disk]:
+    def list_stripe_disks(self, chunk: int) -> list[Disk]:
         """Return the disks that hold, or are receiving, another piece of the chunk's stripe."""
         if not (members := self._stripe_of(chunk)):
             return []
@@ -237,7 +237,7 @@ class LocalReplicas:
     def _stripe_of(self, chunk: int) -> tuple[int, ...]:
         return self._stripes.get(chunk) or self.preloaded_stripe(chunk)
 
-    def emptiest_disk(self, length_bytes: int, taken: Collection[Disk] = (), *, limit: float = 1.0) -> Disk:
+    def find_emptiest_disk(self, length_bytes: int, taken: Collection[Disk] = (), *, limit: float = 1.0) -> Disk:
         """Return the working disk outside ``taken`` with room and the highest free ratio; ties go to the first.
 
         Raises :class:`DiskFull` if no disk has room up to the fill ``limit``.
@@ -261,9 +261,11 @@ class LocalReplicas:
             disk = self.machine.disks[preferred]
             if not (disk.failed or disk.trouble.read_only or disk in taken):
                 return disk
-        return self.emptiest_disk(length_bytes, taken, limit=self.full_at.copies)
+        return self.find_emptiest_disk(length_bytes, taken, limit=self.full_at.copies)
 
-    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None, barred: Sequence[list[int]] = ()) -> Ints | None:
+    def assign_disks(
+        self, lengths: Ints, taken_bytes: Ints | None = None, barred: Sequence[list[int]] = ()
+    ) -> Ints | None:
         """Assign each replica in turn to the emptiest disk, and return the disks; None if they do not all fit.
 
         ``taken_bytes``: the space on each disk that other replicas are about to use. ``barred``: for each piece, the
@@ -308,7 +310,7 @@ class LocalReplicas:
         if chunk in self._quarantined:
             return None
         if version == 1 and self.store.get(chunk) is None:
-            self.store.put(chunk, Replica(1, self.emptiest_disk(0).index, (), checksum(())))
+            self.store.put(chunk, Replica(1, self.find_emptiest_disk(0).index, (), checksum(())))
         length_bytes = self.store.raise_version(chunk, version, floor)
         self.on_change()
         return length_bytes
@@ -366,9 +368,13 @@ class LocalReplicas:
             for disk in overfull:
                 fits[disks == disk.index] = np.cumsum(lengths[disks == disk.index]) <= disk.free_bytes
             taken_bytes = np.bincount(disks[fits], weights=lengths[fits], minlength=len(by_disk)).astype(np.int64)
-            if (others := self.disks_for(lengths[~fits], taken_bytes, _barred(stripes, disks, fits))) is not None:
+            if (
+                others := self.assign_disks(lengths[~fits], taken_bytes, _list_barred_disks(stripes, disks, fits))
+            ) is not None:
                 disks[~fits] = others
-            elif (repacked := self.disks_for(lengths, None, _barred(stripes, disks, np.zeros_like(fits)))) is not None:
+            elif (
+                repacked := self.assign_disks(lengths, None, _list_barred_disks(stripes, disks, np.zeros_like(fits)))
+            ) is not None:
                 disks = repacked
             else:
                 raise DiskFull(f"the disks are full on {self.machine.name}: {int(lengths.sum())} bytes do not fit")
@@ -380,7 +386,7 @@ class LocalReplicas:
 
     # Disks
 
-    def disk_lost(self, disk: Disk) -> int:
+    def lose_disk(self, disk: Disk) -> int:
         """Remove the replicas of a permanently failed disk and return their number."""
         chunks = self.store.lose_disk(disk.index)
         for chunk in chunks.tolist() if self._quarantined else ():
@@ -394,7 +400,7 @@ class LocalReplicas:
         self._damaged[chunk] = None
         self.on_damage(chunk)
 
-    def damaged_chunks(self) -> list[int]:
+    def list_damaged(self) -> list[int]:
         """Return the chunks whose local replicas have undetected damage."""
         return [chunk for chunk in self._damaged if chunk not in self._quarantined and not self._sound(chunk)]
 
@@ -403,7 +409,7 @@ class LocalReplicas:
         return replica is None or replica.sound
 
 
-def _barred(stripes: Ints | None, disks: Ints, placed: npt.NDArray[np.bool_]) -> list[list[int]]:
+def _list_barred_disks(stripes: Ints | None, disks: Ints, placed: npt.NDArray[np.bool_]) -> list[list[int]]:
     """For each piece that is not ``placed``, return the disks of its stripe's placed pieces, in one list per stripe."""
     if stripes is None:
         return []
@@ -422,7 +428,7 @@ class ContentsOfDisk:
 
     def rot(self, uniform: float) -> str | None:
         """Silently corrupt one replica on the disk, selected by the random number ``uniform`` in [0, 1)."""
-        chunk, extents = self._at(uniform)
+        chunk, extents = self._pick_replica(uniform)
         if not extents:
             return None
         self._replicas.store.rot(chunk, uniform)
@@ -440,11 +446,11 @@ class ContentsOfDisk:
 
     def lose_write(self, uniform: float) -> str | None:
         """Simulate a lost write in one replica, selected by the random number ``uniform`` in [0, 1)."""
-        chunk, extents = self._at(uniform)
+        chunk, extents = self._pick_replica(uniform)
         if not extents:
             return None
         hit = int(uniform * len(extents))
-        self._alter(chunk, unwritten(extents, hit, hit + 1))
+        self._alter(chunk, lose_write(extents, hit, hit + 1))
         return f"chunk {chunk}"
 
     def misdirect(self, meant: float, hit: float) -> str | None:
@@ -452,17 +458,17 @@ class ContentsOfDisk:
 
         Returns None if the disk has no two such replicas.
         """
-        chunk, extents = self._at(meant)
+        chunk, extents = self._pick_replica(meant)
         chunks = self._replicas.store.on_disk(self._disk.index).tolist()
         first = int(hit * len(chunks))
         # The first replica after the draw that is another one, and not empty.
-        others = (other for other in (*chunks[first:], *chunks[:first]) if other != chunk and self._extents(other))
+        others = (other for other in (*chunks[first:], *chunks[:first]) if other != chunk and self._get_extents(other))
         victim = next(others, None) if extents else None
         if victim is None:
             return None
-        affected = self._extents(victim)
-        self._alter(victim, overwritten(affected, int(hit * len(affected)), extents[-1]))
-        self._alter(chunk, unwritten(extents, len(extents) - 1, len(extents)))
+        affected = self._get_extents(victim)
+        self._alter(victim, misdirect_write(affected, int(hit * len(affected)), extents[-1]))
+        self._alter(chunk, lose_write(extents, len(extents) - 1, len(extents)))
         return f"chunks {chunk} and {victim}"
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
@@ -471,10 +477,10 @@ class ContentsOfDisk:
         ``depth``: the fraction of its extents that stay intact. Returns the replica's name and a function that ends the
         fault.
         """
-        chunk, extents = self._at(uniform)
+        chunk, extents = self._pick_replica(uniform)
         if not extents:
             return None, noop
-        stale = unwritten(extents, int(depth * len(extents)), len(extents))
+        stale = lose_write(extents, int(depth * len(extents)), len(extents))
         self._alter(chunk, stale)
 
         def end() -> None:
@@ -485,11 +491,11 @@ class ContentsOfDisk:
 
         return f"chunk {chunk}", end
 
-    def _at(self, uniform: float) -> tuple[int, Sequence[Extent]]:
+    def _pick_replica(self, uniform: float) -> tuple[int, Sequence[Extent]]:
         chunk = self._replicas.store.at_quantile(uniform, self._disk.index)
-        return (-1, ()) if chunk is None else (chunk, self._extents(chunk))
+        return (-1, ()) if chunk is None else (chunk, self._get_extents(chunk))
 
-    def _extents(self, chunk: int) -> Sequence[Extent]:
+    def _get_extents(self, chunk: int) -> Sequence[Extent]:
         replica = self._replicas.store.get(chunk)
         return () if replica is None else replica.content
 
@@ -499,4 +505,4 @@ class ContentsOfDisk:
 
     def lost(self) -> int:
         """Remove all replicas of a disk that failed or was wiped, and return their number."""
-        return self._replicas.disk_lost(self._disk)
+        return self._replicas.lose_disk(self._disk)

@@ -70,7 +70,7 @@ class LogAppends:
         """Return whether any append to the chunk is waiting for the disk."""
         return chunk in self._tails
 
-    def disk_lost(self, disk: Disk, chunks: Iterable[int]) -> None:
+    def on_disk_lost(self, disk: Disk, chunks: Iterable[int]) -> None:
         """Close the replicas of ``chunks`` on a failed disk and reject their pending appends."""
         for chunk in chunks:
             # Otherwise an append would wait for those before it, which were lost.
@@ -119,9 +119,9 @@ class LogAppends:
             tail.end_bytes += size_bytes
             tail.reserved_bytes += size_bytes
             tail.calls.append(call)
-            self._commits.write(disk, size_bytes, self._synced, chunk, tail)
+            self._commits.write(disk, size_bytes, self._on_synced, chunk, tail)
 
-    def _synced(self, chunk: int, tail: _Tail) -> None:
+    def _on_synced(self, chunk: int, tail: _Tail) -> None:
         """Commit and acknowledge the oldest pending append, which is now durable."""
         if self._tails.get(chunk) is not tail:
             return

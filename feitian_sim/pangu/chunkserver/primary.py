@@ -111,7 +111,7 @@ class Primary:
         if call.has_expired:
             call.expire()
             return
-        rejection = self._rejection_reason(request)
+        rejection = self._find_rejection(request)
         if rejection is not None:
             call.reply(rejection)
             return
@@ -140,9 +140,9 @@ class Primary:
     def _reserve(self, session: WriteSession) -> None:
         request = session.request
         message = Reserve(request.chunk, request.version, session.offset_bytes, request.length_bytes, request.pipeline)
-        self._query_all(session, message, self._opened)
+        self._query_all(session, message, self._on_opened)
 
-    def _rejection_reason(self, request: OpenWrite) -> WriteRefused | None:
+    def _find_rejection(self, request: OpenWrite) -> WriteRefused | None:
         if not self._holds_lease(request.chunk, request.version):
             return WriteRefused("the lease is not here")
         length = self._writes.length(request.chunk, request.version)
@@ -152,7 +152,7 @@ class Primary:
             return WriteRefused("the chunk is full", full=True)
         return None
 
-    def _opened(self, session: WriteSession) -> None:
+    def _on_opened(self, session: WriteSession) -> None:
         if session.failed:
             session.call.reply(self._end(session, WriteRefused("a secondary has no room", failed=tuple(session.failed))))
         elif session.call.has_expired:
@@ -175,9 +175,9 @@ class Primary:
         session.call = call
         request = session.request
         apply = Apply(request.chunk, request.version, session.offset_bytes, call.message.extents, session.epoch)
-        self._query_all(session, apply, self._committed)
+        self._query_all(session, apply, self._on_committed)
 
-    def _committed(self, session: WriteSession) -> None:
+    def _on_committed(self, session: WriteSession) -> None:
         if session.failed:
             session.call.reply(
                 self._end(session, WriteRefused("a replica is missing the write", failed=tuple(session.failed)))
@@ -190,7 +190,7 @@ class Primary:
                 leading = self._holds_lease(request.chunk, request.version)
                 self._endpoint.sim.emit(WriteAcknowledged(here, request.chunk, request.version, length_bytes, leading))
             session.call.reply(WriteCommitted(length_bytes))
-            self._next(session.request.chunk)
+            self._start_next_session(session.request.chunk)
 
     # Both
 
@@ -198,36 +198,36 @@ class Primary:
         """Send ``message`` to all replicas; failures are recorded in the session."""
         session.waiting = 1 + len(session.request.secondaries)
 
-        def one_done() -> None:
+        def on_replica_done() -> None:
             session.waiting -= 1
             if not session.waiting:
                 then(session)
 
-        def own_done(length_bytes: int | None) -> None:
+        def on_local_done(length_bytes: int | None) -> None:
             if length_bytes is None:
                 session.failed.append(self._endpoint.address)
-            one_done()
+            on_replica_done()
 
         for place, address in enumerate(session.request.secondaries, start=1):
-            self._query_one(session, place, address, message, one_done)
+            self._query_one(session, place, address, message, on_replica_done)
         if isinstance(message, Apply):
-            self._writes.apply(message, own_done)
+            self._writes.apply(message, on_local_done)
         else:
-            one_done()
+            on_replica_done()
 
     def _query_one(
         self, session: WriteSession, place: int, address: str, message: Reserve | Apply, done: Callable[[], None]
     ) -> None:
-        def replied(reply: object) -> None:
+        def on_reply(reply: object) -> None:
             if isinstance(reply, Reserved):
                 session.disks[place] = reply.disk
             done()
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             session.failed.append(address)
             done()
 
-        self._endpoint.call(address, message, self._call_ns, replied, failed)
+        self._endpoint.call(address, message, self._call_ns, on_reply, on_error)
 
     def _expire(self, number: int) -> None:
         session = self._by_number.get(number)
@@ -248,7 +248,7 @@ class Primary:
         self._writes.abort(chunk)
         for address in session.request.secondaries:
             self._endpoint.call(address, Abort(chunk), self._call_ns, noop, noop)
-        self._next(chunk)
+        self._start_next_session(chunk)
         return rejection
 
     def _forget(self, session: WriteSession) -> None:
@@ -257,7 +257,7 @@ class Primary:
         del self._sessions[session.request.chunk]
         del self._by_number[session.number]
 
-    def _next(self, chunk: int) -> None:
+    def _start_next_session(self, chunk: int) -> None:
         """Start the next session. Any number of writers may be rejected first, as when the chunk is full."""
         while chunk not in self._sessions and (queue := self._queues.get(chunk)):
             call = queue.popleft()

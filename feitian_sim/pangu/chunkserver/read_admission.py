@@ -35,7 +35,7 @@ class ReadAdmission(HandlerAdmission):
         """Reads of about the same length take about the same time."""
         return int(call.message.length_bytes).bit_length()
 
-    def disk_lost(self) -> None:
+    def on_disk_lost(self) -> None:
         """Free the threads of block reads: those on the failed disk are never answered, and the others end soon."""
         for call in [call for call in self.in_service if isinstance(call.message, ReadBlocks)]:
             self.release(call)

@@ -36,29 +36,29 @@ class ReadCancellation:
         self._keep_ns = keep_ns
         # By race and member number, oldest first.
         self._members: OrderedDict[tuple[int, int], _Member] = OrderedDict()
-        endpoint.subscribe(CancelRead, self._notified, READ_CHUNK)
+        endpoint.subscribe(CancelRead, self._on_notice, READ_CHUNK)
 
-    def ticket(self, call: IncomingCall, disk_bytes: int) -> DiskTicket:
+    def create_ticket(self, call: IncomingCall, disk_bytes: int) -> DiskTicket:
         """Return the ticket for a request of a race that is about to read ``disk_bytes`` from a disk.
 
         If the request was cancelled before it arrived, ``call`` is answered, and the caller must not read.
         """
         entry: RaceEntry = call.message.entry
-        member, ticket = self._member(entry.race, entry.member), DiskTicket()
+        member, ticket = self._get_member(entry.race, entry.member), DiskTicket()
         member.waiting = call, ticket
-        ticket.on_start.append(partial(self._started, call, disk_bytes))
+        ticket.on_start.append(partial(self._on_read_started, call, disk_bytes))
         self._cancel_if_due(member)
         if not disk_bytes and not call.answered:
             ticket.start()
         return ticket
 
-    def _member(self, race: int, number: int) -> _Member:
+    def _get_member(self, race: int, number: int) -> _Member:
         members, now_ns = self._members, self._endpoint.now_ns
         while members and next(iter(members.values())).since_ns < now_ns - self._keep_ns:
             members.popitem(last=False)
         return members.setdefault((race, number), _Member(now_ns))
 
-    def _started(self, call: IncomingCall, disk_bytes: int) -> None:
+    def _on_read_started(self, call: IncomingCall, disk_bytes: int) -> None:
         entry: RaceEntry = call.message.entry
         if not call.answered:
             self._members.pop((entry.race, entry.member), None)
@@ -66,8 +66,8 @@ class ReadCancellation:
             for address, member in entry.peers:
                 self._endpoint.owner.run(self._endpoint.notify, address, CancelRead(entry.race, member))
 
-    def _notified(self, _: str, notice: CancelRead) -> None:
-        member = self._member(notice.race, notice.member)
+    def _on_notice(self, _: str, notice: CancelRead) -> None:
+        member = self._get_member(notice.race, notice.member)
         member.notices += 1
         member.is_final |= notice.is_final
         self._cancel_if_due(member)

@@ -52,7 +52,7 @@ class RepairTransfers:
         inputs = [helper for helper in tree if tree[helper] == node or helper == node]
         pieces, waiting, sizes = Pieces(order.stripe, {}), dict.fromkeys(inputs), list[int]()
 
-        def received(helper: int, reply: ChunkPulled | PullRefused | SliceCombined | CloneFailed | CallError) -> None:
+        def on_reply(helper: int, reply: ChunkPulled | PullRefused | SliceCombined | CloneFailed | CallError) -> None:
             if isinstance(reply, SliceCombined):
                 pieces.got.update(reply.contents)
                 sizes.append(reply.moved_bytes)
@@ -75,19 +75,19 @@ class RepairTransfers:
                 self._endpoint.machine.cpu.submit(cpu_ns, self._endpoint.owner, then, pieces)
 
         for helper in inputs:
-            ended = partial(received, helper)
+            ended = partial(on_reply, helper)
             if helper == node or (len(order.trees) == 1 and helper not in tree.values()):
-                self._enqueue(_lane(request, helper, is_read=True), partial(self._read, call, request, helper, ended))
+                self._enqueue(_get_lane(request, helper, is_read=True), partial(self._read, call, request, helper, ended))
             else:
                 address, timeout_ns = (
                     self._address_of(order.stripe.servers[helper]),
-                    self._timeout_ns(order, tree, helper),
+                    self._compute_timeout_ns(order, tree, helper),
                 )
                 call.depend_on(self._endpoint.call(address, replace(request, helper=helper), timeout_ns, ended, ended))
         if not inputs:
             combine()
 
-    def _timeout_ns(self, order: RebuildPiece, tree: Tree, helper: int) -> int:
+    def _compute_timeout_ns(self, order: RebuildPiece, tree: Tree, helper: int) -> int:
         """Return a timeout that shrinks towards the leaves, so that the receiver of a silent helper reports it."""
         hops = 0
         while helper != TARGET:
@@ -111,30 +111,30 @@ class RepairTransfers:
             purposes=(REPAIR_READ,),
         )
 
-        def ended(reply: object) -> None:
-            self._advance(_lane(request, helper, is_read=True))
+        def on_ended(reply: object) -> None:
+            self._advance(_get_lane(request, helper, is_read=True))
             then(reply)
 
         address = self._address_of(order.stripe.servers[helper])
-        call.depend_on(self._endpoint.call(address, pull, self._config.client.data_deadline, ended, ended))
+        call.depend_on(self._endpoint.call(address, pull, self._config.client.data_deadline, on_ended, on_ended))
 
     def _serve(self, call: IncomingCall) -> None:
-        self.gather(call, call.message, partial(self._combined, call))
+        self.gather(call, call.message, partial(self._on_combined, call))
         self._endpoint.release_inbox(call)
 
-    def _combined(self, call: IncomingCall, pieces: Pieces) -> None:
+    def _on_combined(self, call: IncomingCall, pieces: Pieces) -> None:
         request: CombineSlice = call.message
         if pieces.failed:
             call.reply(CloneFailed(request.order.chunk, pieces.reason, at_fault=tuple(pieces.failed)))
         else:
-            self._enqueue(_lane(request, request.helper, is_read=False), partial(self._send, call, pieces))
+            self._enqueue(_get_lane(request, request.helper, is_read=False), partial(self._send, call, pieces))
 
     def _send(self, call: IncomingCall, pieces: Pieces) -> None:
         request: CombineSlice = call.message
         size_bytes = min(pieces.moved_bytes, request.size_bytes)
 
-        def ended(_: object, reason: str = "") -> None:
-            self._advance(_lane(request, request.helper, is_read=False))
+        def on_ended(_: object, reason: str = "") -> None:
+            self._advance(_get_lane(request, request.helper, is_read=False))
             if reason:
                 call.fail(f"the transfer failed: {reason}")
             else:
@@ -148,8 +148,8 @@ class RepairTransfers:
             weight=self._config.repair.weight,
             traffic_class="background",
             owner=self._endpoint.owner,
-            on_done=ended,
-            on_fail=ended,
+            on_done=on_ended,
+            on_fail=on_ended,
         )
         call.streams(flow)
 
@@ -168,5 +168,5 @@ class RepairTransfers:
             del self._lanes[lane]
 
 
-def _lane(request: CombineSlice, helper: int, *, is_read: bool) -> _Lane:
+def _get_lane(request: CombineSlice, helper: int, *, is_read: bool) -> _Lane:
     return request.started_ns, request.order.chunk, request.target, helper, is_read

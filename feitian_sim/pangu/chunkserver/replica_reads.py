@@ -66,7 +66,7 @@ def reply_bps(endpoint: Endpoint, call: IncomingCall) -> int:
 class ReadableReplicas(Protocol):
     """Interface of the replicas from which reads are served."""
 
-    def stored(self, chunk: int) -> Stored | None:
+    def get_stored(self, chunk: int) -> Stored | None:
         """Return the replica of ``chunk`` with its integrity status, or None if there is none."""
         ...
 
@@ -117,7 +117,7 @@ class ReplicaReads:
         request: PullChunk = call.message
         if self._counter is not None and (request.entry is None or not request.entry.is_backup):
             self._counter.read(request.chunk)
-        stored = self._replicas.stored(request.chunk)
+        stored = self._replicas.get_stored(request.chunk)
         if stored is not None and request.records:
             stored = stored.part(request.offset_bytes, request.length_bytes)
         if stored is None or stored.version < request.version:
@@ -140,7 +140,9 @@ class ReplicaReads:
             if self._is_traced:
                 self._read_ns.setdefault(call, self._endpoint.now_ns)
             stream = partial(self._stream, call, request, stored, is_positioned=True)
-            stored.disk.position(request.parts - 1, self._endpoint.owner, stream, partial(self._stalled, call, None))
+            stored.disk.position(
+                request.parts - 1, self._endpoint.owner, stream, partial(self._on_transfer_failed, call, None)
+            )
             return
         left = max(0, stored.length_bytes - request.offset_bytes)
         size_bytes = left if request.length_bytes < 0 else min(left, request.length_bytes)
@@ -150,7 +152,7 @@ class ReplicaReads:
         disk_bytes, caches = size_bytes, self._caches if size_bytes and request.traffic_class != "background" else None
         if caches is not None and caches.read(self._endpoint.machine, *place, size_bytes):
             disk_bytes = 0
-        ticket = None if request.entry is None else self._cancellation.ticket(call, disk_bytes)
+        ticket = None if request.entry is None else self._cancellation.create_ticket(call, disk_bytes)
         if call.answered:
             self._read_ns.pop(call, None)
             return
@@ -194,8 +196,8 @@ class ReplicaReads:
             weight=request.weight,
             traffic_class=request.traffic_class,
             owner=self._endpoint.owner,
-            on_done=partial(self._sent, call, pulled),
-            on_fail=partial(self._stalled, call),
+            on_done=partial(self._on_sent, call, pulled),
+            on_fail=partial(self._on_transfer_failed, call),
         )
         self._datacenter.transfer_meter.track(flow, *request.purposes)
         if request.flows is not None:
@@ -211,14 +213,14 @@ class ReplicaReads:
         if self._small.pop(call, None) is not None:
             call.reply(pulled)
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Fail the small inline reads that were in progress on a failed disk."""
         for call in [call for call, source in self._small.items() if source is disk]:
             del self._small[call]
             call.fail(f"{disk.name} has failed")
 
-    def _sent(self, call: IncomingCall, pulled: ChunkPulled, _: object) -> None:
+    def _on_sent(self, call: IncomingCall, pulled: ChunkPulled, _: object) -> None:
         call.reply(pulled)
 
-    def _stalled(self, call: IncomingCall, _: object, reason: str) -> None:
+    def _on_transfer_failed(self, call: IncomingCall, _: object, reason: str) -> None:
         call.fail(f"the transfer failed: {reason}")

@@ -18,7 +18,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import noop
 from feitian_sim.pangu.columns import Column, compact, narrowest, picked, written
 from feitian_sim.pangu.content.blocks import BlockTable
-from feitian_sim.pangu.content.extents import Extent, checksum, dataset_extents, extended_checksum, rotten, total_bytes
+from feitian_sim.pangu.content.extents import Extent, checksum, dataset_extents, extend_checksum, flip_bits, total_bytes
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.dataset import round_up
 
@@ -54,28 +54,28 @@ class Replica:
         """The extents of the replica, or of its blocks. Damage can alter them."""
         return self.extents if self.blocks is None else self.blocks.extents
 
-    def extended(self, version: int, disk: int, extents: Sequence[Extent], checksums: Sequence[int]) -> Replica:
+    def copy_with_appended(self, version: int, disk: int, extents: Sequence[Extent], checksums: Sequence[int]) -> Replica:
         """Return a copy of the replica with ``extents`` and their ``checksums`` appended.
 
         The overall checksum is extended from the stored one, so existing damage stays detectable.
         """
         before = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
-        longer = before.added(extents, checksums)
+        longer = before.copy_with_appended(extents, checksums)
         grown = object.__new__(Replica)
         grown.version, grown.disk, grown.blocks = version, disk, None
         grown.extents, grown.length_bytes = longer, longer.length_bytes
-        grown.crc = extended_checksum(self.crc, extents)
+        grown.crc = extend_checksum(self.crc, extents)
         grown.readable, grown.sound = self.readable, self.sound
         return grown
 
-    def damaged(self, extents: Sequence[Extent]) -> Replica:
+    def copy_with_damage(self, extents: Sequence[Extent]) -> Replica:
         """Return the replica with its content replaced by ``extents`` of equal length, keeping the old checksums."""
         if self.blocks is not None:
             self.blocks.alter(extents)
             return replace(self)
         assert total_bytes(extents) == self.length_bytes, "a replica has changed its length on the disk"
         here = self.extents
-        return replace(self, extents=here.altered(extents) if isinstance(here, StoredExtents) else extents)
+        return replace(self, extents=here.copy_with_damage(extents) if isinstance(here, StoredExtents) else extents)
 
 
 #: Type of chunk numbers, small because there are tens of millions, and several replicas of each.
@@ -88,7 +88,7 @@ class ReplicaStore:
     """All replicas of one server, by chunk number; disks are numbered within the server."""
 
     def __init__(self) -> None:
-        self._chunks, self._versions, self._lengths, self._disks = _row(*(np.zeros(0, dtype=np.int64),) * 4)
+        self._chunks, self._versions, self._lengths, self._disks = _pack_columns(*(np.zeros(0, dtype=np.int64),) * 4)
         # The largest chunk number in the rows.
         self._last = -1
         self._new_rows: list[Row] = []
@@ -114,7 +114,7 @@ class ReplicaStore:
         """
         self.on_change()
         self.rows_revision += 1
-        self._new_rows.append(_row(chunks, versions, lengths, disks))
+        self._new_rows.append(_pack_columns(chunks, versions, lengths, disks))
 
     def rows(self) -> tuple[Column, Column]:
         """Return the sorted chunk ids and versions of the unmodified dataset replicas, as read-only arrays."""
@@ -130,7 +130,7 @@ class ReplicaStore:
         self.changes.append(chunk)
         self.on_change()
 
-    def untouched(self, chunks: Ints) -> tuple[npt.NDArray[np.bool_], Column, Column]:
+    def find_untouched(self, chunks: Ints) -> tuple[npt.NDArray[np.bool_], Column, Column]:
         """Return a mask of the ``chunks`` that are unmodified dataset replicas, and their versions and lengths."""
         self._merge()
         if not len(self._chunks):
@@ -193,15 +193,15 @@ class ReplicaStore:
         own = self._own.get(chunk)
         if own is not None:
             return own
-        row = self._row(chunk)
+        row = self._find_row(chunk)
         if row is None:
             return None
-        return _by_rule(chunk, self._lengths.item(row), self._versions.item(row), self._disks.item(row))
+        return _build_dataset_replica(chunk, self._lengths.item(row), self._versions.item(row), self._disks.item(row))
 
     def put(self, chunk: int, replica: Replica) -> None:
         """Store a replica, in place of any that was there."""
         self.on_change()
-        row = self._row(chunk)
+        row = self._find_row(chunk)
         if row is not None:
             keep = np.ones(len(self._chunks), dtype=np.bool_)
             keep[row] = False
@@ -215,7 +215,7 @@ class ReplicaStore:
         if own is not None:
             self._own[chunk] = replace(own, disk=disk)
             return own.length_bytes, own.disk
-        row = self._row(chunk)
+        row = self._find_row(chunk)
         assert row is not None, f"there is no replica of chunk {chunk} here"
         before = int(self._disks[row])
         self._disks = written(self._disks, row, disk)
@@ -237,7 +237,7 @@ class ReplicaStore:
             grown = Replica(version, disk, parts, checksum(extents))
         else:
             checksums = checksums or [checksum((extent,)) for extent in extents]
-            grown = old.extended(version, old.disk if old.length_bytes else disk, extents, checksums)
+            grown = old.copy_with_appended(version, old.disk if old.length_bytes else disk, extents, checksums)
             if own is not None and own.length_bytes and own.version == version:
                 # Only its length is new, which no observer needs.
                 self._own[chunk] = grown
@@ -269,7 +269,7 @@ class ReplicaStore:
         """Flip bits of a replica; the stored checksum stays as it was."""
         old = self.get(chunk)
         if old is not None:
-            self.put(chunk, old.damaged(rotten(old.content, uniform)))
+            self.put(chunk, old.copy_with_damage(flip_bits(old.content, uniform)))
 
     def make_unreadable(self, chunk: int) -> None:
         """Make a sector of a replica unreadable."""
@@ -281,11 +281,11 @@ class ReplicaStore:
         """Corrupt a replica by replacing its content with ``extents`` of equal length, keeping the old checksum."""
         old = self.get(chunk)
         if old is not None:
-            self.put(chunk, old.damaged(extents))
+            self.put(chunk, old.copy_with_damage(extents))
 
     # Inside
 
-    def _row(self, chunk: int) -> int | None:
+    def _find_row(self, chunk: int) -> int | None:
         if self._new_rows:
             self._merge()
         if chunk > self._last:
@@ -302,7 +302,11 @@ class ReplicaStore:
         parts = [(self._chunks, self._versions, self._lengths, self._disks)] if len(self._chunks) else []
         parts += self._new_rows
         self._new_rows = []
-        row = parts[0] if len(parts) == 1 else _row(*(np.concatenate(columns) for columns in zip(*parts, strict=True)))
+        row = (
+            parts[0]
+            if len(parts) == 1
+            else _pack_columns(*(np.concatenate(columns) for columns in zip(*parts, strict=True)))
+        )
         if (row[0][1:] < row[0][:-1]).any():
             order = np.argsort(row[0], kind="stable")
             row = row[0][order], picked(row[1], order), picked(row[2], order), row[3][order]
@@ -318,7 +322,7 @@ class ReplicaStore:
         self._last = int(self._chunks[-1]) if len(self._chunks) else -1
 
 
-def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Row:
+def _pack_columns(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Row:
     # Replicas move between disks one by one, so that column is never constant.
     on = disks.astype(narrowest(0, int(disks.max(initial=0))), copy=False)
     return chunks.astype(_NUMBER, copy=False), compact(versions), compact(lengths), on
@@ -326,7 +330,7 @@ def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Ro
 
 # Cached: the same replica is read repeatedly from several servers, and a replica never changes.
 @lru_cache(1 << 12)
-def _by_rule(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
+def _build_dataset_replica(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
     """Build an unmodified dataset replica, generating its content from the chunk number and length."""
     extents = dataset_extents(chunk, length_bytes)
     return Replica(version, disk, extents, checksum(extents))

@@ -78,7 +78,9 @@ class ReplicaWrites:
         self.abort(chunk)
         try:
             replicas = self._replicas
-            disk = replicas.disk_for_write(chunk, length_bytes) if length_now else replicas.disk_in_turn(length_bytes)
+            disk = (
+                replicas.disk_for_write(chunk, length_bytes) if length_now else replicas.choose_disk_in_turn(length_bytes)
+            )
             replicas.allocate(disk, length_bytes, is_copy=False)
         except SimulatedError as error:
             raise WriteImpossible(str(error)) from error
@@ -116,9 +118,9 @@ class ReplicaWrites:
             return
         room.timer.cancel()
         self._syncing[request.chunk] = (room, done)
-        room.disk.sync(self._owner, self._synced, request, room, commit_seeks=self._commit_seeks)
+        room.disk.sync(self._owner, self._on_synced, request, room, commit_seeks=self._commit_seeks)
 
-    def _synced(self, request: Apply, room: _Reservation) -> None:
+    def _on_synced(self, request: Apply, room: _Reservation) -> None:
         syncing = self._syncing.pop(request.chunk, None)
         if syncing is None:
             return
@@ -137,7 +139,7 @@ class ReplicaWrites:
                 self._on_created(request.epoch)
             done(length_bytes)
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Drop the reservations on a failed disk and fail the writes that were syncing to it."""
         for chunk, room in list(self._rooms.items()):
             if room.disk is disk:
@@ -148,7 +150,7 @@ class ReplicaWrites:
                 del self._syncing[chunk]
                 done(None)
 
-    def dropped(self, chunk: int) -> None:
+    def on_replica_dropped(self, chunk: int) -> None:
         """Cancel any write in progress to a removed replica, so that the write does not recreate it."""
         self.abort(chunk)
         room, done = self._syncing.pop(chunk, (None, noop))
@@ -176,13 +178,13 @@ class ReplicaWrites:
             call.reply(Reserved(disk.name))
 
     def _serve_apply(self, call: IncomingCall) -> None:
-        def applied(length_bytes: int | None) -> None:
+        def on_applied(length_bytes: int | None) -> None:
             if length_bytes is None:
                 call.fail("the write was not reserved, or its replica has changed")
             else:
                 call.reply(Applied(length_bytes))
 
-        self.apply(call.message, applied)
+        self.apply(call.message, on_applied)
 
     def _serve_abort(self, call: IncomingCall) -> None:
         self.abort(call.message.chunk)

@@ -24,17 +24,17 @@ class Scrubber:
         self._check = check
         self._awaited: dict[int, None] = {}
 
-    def damaged(self, chunk: int) -> None:
+    def on_replica_damaged(self, chunk: int) -> None:
         """Schedule the scrub check that will find the damage to the replica of ``chunk``."""
         if chunk not in self._awaited:
             self._awaited[chunk] = None
-            self._owner.call_later(self.delay_ns(chunk), self._pass, chunk)
+            self._owner.call_later(self.delay_ns(chunk), self._on_scrub_due, chunk)
 
     def delay_ns(self, chunk: int) -> int:
         """Return the time until the periodic scrub next reaches ``chunk``."""
         place_ns = int(self._stream.at(chunk) * self._every_ns)
         return (place_ns - self._sim.now) % self._every_ns or self._every_ns
 
-    def _pass(self, chunk: int) -> None:
+    def _on_scrub_due(self, chunk: int) -> None:
         del self._awaited[chunk]
         self._check(chunk)

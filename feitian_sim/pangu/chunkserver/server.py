@@ -113,9 +113,9 @@ class ChunkServer:
         self.process.serve(DropReplicas, self._drop, BE_SERVER)
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
-        self.daemon.holds = self._held_bytes
+        self.daemon.holds = self._measure_memory
 
-    def _held_bytes(self) -> int:
+    def _measure_memory(self) -> int:
         """Return the memory used by replica checksums: 32 bits per 64 KiB (GFS, SOSP 2003, sec. 5.2)."""
         return self.replicas.used_bytes // (64 * KIB) * 4
 
@@ -127,7 +127,7 @@ class ChunkServer:
         self._reported = 0
         self._fence = Fence()
         self._wire_services()
-        for chunk in self.replicas.quarantined_chunks():
+        for chunk in self.replicas.list_quarantined():
             self.process.later(self._config.report_every, self._report_damaged, chunk)
         deadline_ns = self._config.client.call_deadline
         directory = self._directory(self._machine)
@@ -165,7 +165,7 @@ class ChunkServer:
             address_of=self._address_of,
             fence=self._fence,
             commits=self._commits,
-            on_damage=self._found_damaged,
+            on_damage=self._on_damage_found,
             cancellation=cancellation,
         )
         self._cloning = Cloning(
@@ -189,15 +189,15 @@ class ChunkServer:
             endpoint=endpoint,
             replicas=readable,
             datacenter=self._datacenter,
-            on_damage=self._found_damaged,
+            on_damage=self._on_damage_found,
             cancellation=cancellation,
             request_ns=config.request.read_cost,
             counter=self._hot,
             caches=replicas.page_caches,
         )
         self._admission = None if config.admission is None else ReadAdmission(endpoint, config.admission)
-        replicas.on_disk_lost = self._disk_lost
-        replicas.on_change = self._changed
+        replicas.on_disk_lost = self._on_disk_lost
+        replicas.on_change = self._schedule_report
         replicas.serve(True)
         self._disk_balancer: DiskBalancer | None = None
         if self._disks is not None:
@@ -209,9 +209,9 @@ class ChunkServer:
             scrubber = Scrubber(self._sim, owner, name, config.scrub.every, self._check)
             if self._sim.facts.wants(ScrubStarted):
                 self._sim.emit(ScrubStarted(name, config.scrub.every))
-            replicas.on_damage = scrubber.damaged
-            for chunk in replicas.damaged_chunks():
-                scrubber.damaged(chunk)
+            replicas.on_damage = scrubber.on_replica_damaged
+            for chunk in replicas.list_damaged():
+                scrubber.on_replica_damaged(chunk)
 
     def _is_writing(self, chunk: int) -> bool:
         return self._writes.is_writing(chunk) or self._logs.is_writing(chunk)
@@ -297,21 +297,21 @@ class ChunkServer:
         is_newer = self.replicas.are_newer(chunks, versions)
         for chunk in chunks[is_newer].tolist():
             self.replicas.store.note(chunk)
-            self._changed()
+            self._schedule_report()
         chunks = chunks[~is_newer]
         for chunk in chunks.tolist():
             self._leases.pop(chunk, None)
-            self._writes.dropped(chunk)
-            self._blocks.dropped(chunk)
+            self._writes.on_replica_dropped(chunk)
+            self._blocks.on_replica_dropped(chunk)
             self._logs.close(chunk)
         self.replicas.drop(chunks)
         if self._coding is not None:
             # A late command may hit a piece that was stored here since, and a piece has no second copy.
-            self._changed()
+            self._schedule_report()
 
     # Damage and loss
 
-    def _found_damaged(self, chunk: int) -> None:
+    def _on_damage_found(self, chunk: int) -> None:
         if self.replicas.quarantine(chunk):
             if self._sim.facts.wants(DamageNoticed):
                 self._sim.emit(DamageNoticed(self._machine.name, chunk))
@@ -329,23 +329,23 @@ class ChunkServer:
 
     def _check(self, chunk: int) -> None:
         if not self.replicas.is_intact(chunk, 0):
-            self._found_damaged(chunk)
+            self._on_damage_found(chunk)
 
-    def _disk_lost(self, disk: Disk, chunks: Ints) -> None:
-        self._writes.disk_lost(disk)
-        self._commits.disk_lost(disk)
-        self._blocks.disk_lost(disk)
-        self._logs.disk_lost(disk, chunks.tolist())
-        self._reads.disk_lost(disk)
-        self._cloning.disk_lost(disk)
+    def _on_disk_lost(self, disk: Disk, chunks: Ints) -> None:
+        self._writes.on_disk_lost(disk)
+        self._commits.on_disk_lost(disk)
+        self._blocks.on_disk_lost(disk)
+        self._logs.on_disk_lost(disk, chunks.tolist())
+        self._reads.on_disk_lost(disk)
+        self._cloning.on_disk_lost(disk)
         if self._coding is not None:
-            self._coding.disk_lost(disk)
+            self._coding.on_disk_lost(disk)
         if self._hot is not None:
-            self._hot.disk_lost(disk)
+            self._hot.on_disk_lost(disk)
         if self._disk_balancer is not None:
-            self._disk_balancer.disk_lost(disk)
+            self._disk_balancer.on_disk_lost(disk)
         if self._admission is not None:
-            self._admission.disk_lost()
+            self._admission.on_disk_lost()
         for chunk in chunks.tolist() if self._leases else ():
             self._leases.pop(chunk, None)
         if len(chunks):
@@ -373,9 +373,9 @@ class ChunkServer:
         """Build the registration message: a full report of the replicas on this server's disks."""
         # The master may no longer know the changes that an earlier answer acknowledged.
         self._reported = 0
-        return self._holdings(True, *self.replicas.holdings(), np.zeros(0, dtype=np.int64))
+        return self._build_report(True, *self.replicas.holdings(), np.zeros(0, dtype=np.int64))
 
-    def _holdings(self, first: bool, chunks: Ints, versions: Ints, lengths: Ints, gone: Ints) -> Holdings:
+    def _build_report(self, first: bool, chunks: Ints, versions: Ints, lengths: Ints, gone: Ints) -> Holdings:
         replicas = self.replicas
         server, changes = self._machine.index, len(replicas.store.changes)
         if self._sim.facts.wants(ReportMade):
@@ -407,16 +407,16 @@ class ChunkServer:
             self._give_up(reply.drop, reply.versions)
         if not reply.changes and self.replicas.store.changes:
             # The master could not evaluate all of them yet.
-            self._changed()
+            self._schedule_report()
         return reply.incarnation
 
-    def _changed(self) -> None:
+    def _schedule_report(self) -> None:
         """Schedule the next periodic report after a replica change, unless one is already scheduled."""
         if not self._is_reporting:
             self._is_reporting = True
             every_ns = self._config.report_every
             phase_ns = int(self._sim.stream("pangu.report", self._machine.name).at(0) * every_ns)
-            self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._periodic_report)
+            self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._on_report_due)
 
     def _report_created(self, epoch: int) -> None:
         """Report a new replica at once if the master has changed since it requested the copy or granted the lease."""
@@ -426,17 +426,17 @@ class ChunkServer:
         elif known_to != epoch:
             self._report()
 
-    def _periodic_report(self) -> None:
+    def _on_report_due(self) -> None:
         self._is_reporting = False
         self._report()
 
     def _report(self) -> None:
         if self._registration.known_to:
-            report = self._holdings(False, *self.replicas.changed_since(self._reported))
+            report = self._build_report(False, *self.replicas.list_changed_since(self._reported))
             if self._heartbeats.is_elided(self._registration) and self._masters.knows(report):
                 self._reported = report.changes
             else:
-                self._registration.report(report, self._changed)
+                self._registration.report(report, self._schedule_report)
 
     def heartbeat(self) -> Heartbeat:
         """Build a heartbeat with the used space and capacity of the disks."""

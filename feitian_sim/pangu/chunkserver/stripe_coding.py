@@ -21,7 +21,7 @@ from feitian_sim.pangu.chunkserver.repair_transfers import RepairTransfers
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.extents import checksum
 from feitian_sim.pangu.content.stored_extents import StoredExtents
-from feitian_sim.pangu.content.stripes import Extents, decoded, parity_of, sealed_part
+from feitian_sim.pangu.content.stripes import Extents, compute_parity, cut_to_sealed_length, decode_piece
 from feitian_sim.pangu.facts.core import REPAIR, ReplicaExtended
 from feitian_sim.pangu.facts.trace import CloneStored
 from feitian_sim.pangu.messages.chunks import PullChunk
@@ -166,17 +166,17 @@ class StripeCoding:
         count, size_bytes = len(room.unwritten), sum(room.unwritten)
         room.written += count
 
-        def written(_: object) -> None:
+        def on_written(_: object) -> None:
             del room.unwritten[:count]
             if room.written == len(order.trees):
                 piece = order.stripe.chunks.index(order.chunk)
-                extents = decoded(self._code, order.stripe, piece, reads.got)
+                extents = decode_piece(self._code, order.stripe, piece, reads.got)
                 version = order.stripe.versions[piece]
                 self._commit(call, room.disk, version, extents, checksum(extents))
             elif room.unwritten and call in self._rooms:
                 self._write_slices(call, reads)
 
-        self._meter.track(self._transfer(call, self._endpoint.machine, size_bytes, None, written), REPAIR)
+        self._meter.track(self._transfer(call, self._endpoint.machine, size_bytes, None, on_written), REPAIR)
 
     # Encoding a stripe
 
@@ -196,9 +196,9 @@ class StripeCoding:
         if reads.failed:
             call.reply(CloneFailed(stripe.chunks[0], reads.reason, at_fault=tuple(reads.failed)))
             return
-        contents = {piece: sealed_part(extents, stripe.lengths[piece]) for piece, extents in reads.got.items()}
+        contents = {piece: cut_to_sealed_length(extents, stripe.lengths[piece]) for piece, extents in reads.got.items()}
         for parity in range(self._code.data_count, self._code.width):
-            contents[parity] = parity_of(self._code, stripe, parity, contents)
+            contents[parity] = compute_parity(self._code, stripe, parity, contents)
         waiting = {piece: None for piece, target in enumerate(order.targets) if target != stripe.servers[piece]}
         total_bytes = sum(stripe.lengths[piece] for piece in waiting)
         if order.shares_machines:
@@ -220,10 +220,10 @@ class StripeCoding:
                 members=stripe.chunks if order.shares_machines else (),
                 is_there=order.targets[piece] == stripe.servers[piece],
             )
-            ended = partial(self._stored, call, waiting, at_fault, piece)
+            ended = partial(self._on_piece_stored, call, waiting, at_fault, piece)
             call.depend_on(self._endpoint.call(self._address_of(order.targets[piece]), store, deadline_ns, ended, ended))
 
-    def _stored(
+    def _on_piece_stored(
         self, call: IncomingCall, waiting: dict[int, None], at_fault: list[int], piece: int, reply: object
     ) -> None:
         order: EncodeStripe = call.message
@@ -243,8 +243,8 @@ class StripeCoding:
         if order.members and self._fence.admits(order.epoch):
             # Replicas of the other chunks are no pieces unless they are ordered here too: they will be dropped.
             replicas.note_pieces((order.chunk,), order.members)
-            here = replicas.stored(order.chunk) if order.is_there else None
-            if here is not None and here.sound and here.disk not in replicas.disks_of_stripe(order.chunk):
+            here = replicas.get_stored(order.chunk) if order.is_there else None
+            if here is not None and here.sound and here.disk not in replicas.list_stripe_disks(order.chunk):
                 call.reply(Cloned(order.chunk, order.version, order.length_bytes, moved_bytes=0))
                 return
         if self._reserve(call, order.length_bytes, order.cap_bps):
@@ -262,7 +262,7 @@ class StripeCoding:
         if request.members:
             replicas.note_pieces((request.chunk,), request.members)
         try:
-            disk = replicas.disk_in_turn(request.length_bytes, replicas.disks_of_stripe(request.chunk))
+            disk = replicas.choose_disk_in_turn(request.length_bytes, replicas.list_stripe_disks(request.chunk))
             disk.allocate(request.length_bytes)
         except SimulatedError as error:
             call.reply(CloneFailed(request.chunk, str(error)))
@@ -278,7 +278,7 @@ class StripeCoding:
 
     def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int, preferred: int = -1) -> bool:
         """Reserve disk space for the fragment that a command will write; False if the command was rejected."""
-        taken = self._replicas.disks_of_stripe(call.message.chunk)
+        taken = self._replicas.list_stripe_disks(call.message.chunk)
         disk = reserve_space(call, self._fence, self._replicas, "", taken, preferred)
         if disk is not None:
             self._rooms[call] = _Reservation(disk, self._endpoint.sim.now, moved_bytes, max_bps)
@@ -301,7 +301,7 @@ class StripeCoding:
     def _commit(self, call: IncomingCall, disk: Disk, version: int, extents: Extents, crc: int) -> None:
         """Make a written piece durable, as a client's write or as a copy."""
         owner = self._endpoint.owner
-        synced = partial(self._synced, call, version, extents, crc)
+        synced = partial(self._on_synced, call, version, extents, crc)
         if isinstance(call.message, WritePiece):
             disk.sync(owner, synced, commit_seeks=self._config.commit_seeks)
         else:
@@ -329,7 +329,7 @@ class StripeCoding:
             request.flows.append((request.chunk, flow))
         return flow
 
-    def _synced(self, call: IncomingCall, version: int, extents: Extents, crc: int) -> None:
+    def _on_synced(self, call: IncomingCall, version: int, extents: Extents, crc: int) -> None:
         room, order, sim = self._rooms.pop(call, None), call.message, self._endpoint.sim
         if room is None:
             return
@@ -353,7 +353,7 @@ class StripeCoding:
             room.disk.release(call.message.length_bytes)
             call.reply(CloneFailed(call.message.chunk, reason, at_fault=at_fault))
 
-    def disk_lost(self, disk: Disk) -> None:
+    def on_disk_lost(self, disk: Disk) -> None:
         """Fail the commands that were writing erasure-coded fragments to a failed disk."""
         for call in [call for call, room in self._rooms.items() if room.disk is disk]:
             del self._rooms[call]

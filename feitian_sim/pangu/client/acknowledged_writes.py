@@ -46,7 +46,7 @@ class AcknowledgedWrites:
         """Files that were acknowledged and not deleted since, in order of their acknowledgement."""
         return tuple(self._files.values())
 
-    def created(self, path: str, requested_ns: int) -> None:
+    def on_created(self, path: str, requested_ns: int) -> None:
         """Record that the master acknowledged the creation of ``path``, requested at ``requested_ns``."""
         if self._is_untouched(path, requested_ns):
             self._files.setdefault(path, AcknowledgedFile(path))
@@ -55,23 +55,23 @@ class AcknowledgedWrites:
         """Return whether no client can have removed the path since ``since_ns``. Replies may arrive out of order."""
         return path not in self._doubtful and self._removed_ns.get(path, 0) <= since_ns
 
-    def promise_of(self, path: str) -> AcknowledgedFile | None:
+    def get_promise(self, path: str) -> AcknowledgedFile | None:
         """Acknowledged writes to the file of this path; None when there are none."""
         return self._files.get(path)
 
-    def removing(self, path: str) -> None:
+    def on_removal_started(self, path: str) -> None:
         """Stop checking ``path`` for data loss until the outcome of a delete, rename or truncate is known."""
         self._files.pop(path, None)
         self._doubtful[path] = self._doubtful.get(path, 0) + 1
 
-    def removed(self, path: str, now_ns: int) -> None:
+    def on_removal_ended(self, path: str, now_ns: int) -> None:
         """Record that the outcome of a delete, rename or truncate of ``path`` is now known."""
         self._doubtful[path] -= 1
         self._removed_ns[path] = now_ns
         if not self._doubtful[path]:
             del self._doubtful[path]
 
-    def shared(self, path: str) -> None:
+    def mark_shared(self, path: str) -> None:
         """Mark a file's chunks as shared with a snapshot, so that their records outlive the file."""
         promised = self._files.get(path)
         if promised is not None:
@@ -85,19 +85,19 @@ class AcknowledgedWrites:
                 self._by_chunk.pop(chunk, None)
                 self._forgotten.add(chunk)
 
-    def renamed(self, promised: AcknowledgedFile | None, path: str, requested_ns: int) -> None:
+    def on_renamed(self, promised: AcknowledgedFile | None, path: str, requested_ns: int) -> None:
         """Move a file's acknowledged writes to ``path`` after the master has acknowledged the rename."""
         if promised is not None and self._is_untouched(path, requested_ns):
             promised.path = path
             self._files[path] = promised
 
-    def issued(self, chunk: int, extents: tuple[Extent, ...]) -> None:
+    def on_issued(self, chunk: int, extents: tuple[Extent, ...]) -> None:
         """Record that a client has sent these extents to a chunk."""
         known = self._issued.setdefault(chunk, {})
         for extent in extents:
             known[extent] = None
 
-    def acknowledged(self, path: str, chunk: int, extents: tuple[Extent, ...]) -> None:
+    def on_acknowledged(self, path: str, chunk: int, extents: tuple[Extent, ...]) -> None:
         """Record that the write of these extents was acknowledged to a client."""
         promised = self._files.get(path)
         if promised is not None:
@@ -122,6 +122,6 @@ class AcknowledgedWrites:
         known = self._issued.get(chunk, {})
         return all(extent in found for extent in promised) and all(extent in known for extent in extents)
 
-    def promised(self, chunk: int) -> tuple[Extent, ...]:
+    def get_promised_extents(self, chunk: int) -> tuple[Extent, ...]:
         """Extents of a chunk that were acknowledged so far."""
         return tuple(self._by_chunk.get(chunk, ()))

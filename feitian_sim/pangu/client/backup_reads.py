@@ -131,10 +131,10 @@ class BackupReads:
                 others = tuple([(peer, number) for number, (peer, _) in peers.items() if number != member])
                 entry = RaceEntry(race.number, member, race.needed, is_backup, others, len(others))
                 race.pending[member] = address
-                ended = partial(self._ended, race, member)
+                ended = partial(self._on_read_ended, race, member)
                 self._sender.call(address, replace(request, entry=entry), left_ns, ended, ended)
 
-    def _ended(self, race: _Race, member: int, reply: object) -> None:
+    def _on_read_ended(self, race: _Race, member: int, reply: object) -> None:
         if isinstance(reply, CallError):
             race.on_silent(member)
         if race.ended.triggered:

@@ -85,7 +85,7 @@ class BlockCalls:
         ended, replies = CallEvent(self.sim), dict[int, Any]()
         calls: list[PendingCall] = []
 
-        def answered(server: int, reply: object) -> None:
+        def on_reply(server: int, reply: object) -> None:
             replies[server] = reply
             if len(replies) == len(servers):
                 # The calls refer to this function: break the cycle.
@@ -95,7 +95,7 @@ class BlockCalls:
                 limit_stragglers(calls)
 
         for server in servers:
-            on_end = partial(answered, server)
+            on_end = partial(on_reply, server)
             calls.append(self.endpoint.call(self.address_of(server), message, deadline_ns, on_end, on_end))
         return ended
 
@@ -143,7 +143,7 @@ class BlockChunk:
         """Write one block per value, starting at block index ``first``."""
         yield from self._level(retry)
         self._number += 1
-        blocks = tuple([(place, self._block(place, value)) for place, value in enumerate(values, first)])
+        blocks = tuple([(place, self._create_block(place, value)) for place, value in enumerate(values, first)])
         self._remember(blocks)
         while True:
             since_ns, opened = retry.now_ns, self._opened
@@ -151,7 +151,7 @@ class BlockChunk:
             if failed is None:
                 break
             yield from self._advance(opened, failed, since_ns, retry)
-        retry.progressed()
+        retry.record_progress()
 
     def preload(self, first: int, count: int, retry: RetryState) -> Steps:
         """Mark blocks on all replicas as already written before the simulation started."""
@@ -163,7 +163,7 @@ class BlockChunk:
             if failed is None:
                 break
             yield from self._advance(opened, failed, since_ns, retry)
-        retry.progressed()
+        retry.record_progress()
 
     def read(self, first: int, count: int, retry: RetryState) -> Generator[Any, Any, list[bytes]]:
         """Read blocks and return their values; a block that was never written has an empty value."""
@@ -173,7 +173,7 @@ class BlockChunk:
             found, failed, reason = yield from self._read_one(opened, first, count, retry)
             if found is not None and failed is None:
                 yield from self._calls.reader.groups.await_readable(_to_place(opened), retry)
-                retry.progressed()
+                retry.record_progress()
                 values = {place: block.extent.value for place, block in found.blocks}
                 return [values.get(place, b"") for place in range(first, first + count)]
             if found is None:
@@ -190,22 +190,22 @@ class BlockChunk:
             yield from self._advance(opened, failed, since_ns, retry)
         retry.reset_backoff()
 
-    def written(self, retry: RetryState) -> Generator[Any, Any, list[int]]:
+    def list_written(self, retry: RetryState) -> Generator[Any, Any, list[int]]:
         """Return the sorted indexes of all blocks that were ever written."""
         yield from self._level(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
             request = CompareBlocks(opened.chunk, opened.version, every=True)
             replies = yield self._calls.query_all(opened.servers, request, self._calls.slow_after_ns)
-            failed = self._failures(replies, BlockNumbers)
+            failed = self._find_failures(replies, BlockNumbers)
             if failed is None:
-                retry.progressed()
+                retry.record_progress()
                 return sorted(dict.fromkeys([place for reply in replies.values() for place, _ in reply.numbers]))
             yield from self._advance(opened, failed, since_ns, retry)
 
     # Steps: each returns what has failed
 
-    def _block(self, place: int, value: bytes) -> Block:
+    def _create_block(self, place: int, value: bytes) -> Block:
         extent = Extent(self._holder, self._number, place * self._block_bytes, self._block_bytes, value)
         return Block(extent, checksum((extent,)))
 
@@ -240,7 +240,7 @@ class BlockChunk:
         deadline_ns = extend_for_primary(calls.slow_after_ns)
         replies = yield calls.query_all(servers[:1], ForwardBlocks(request, servers[1:]), deadline_ns)
         reply = replies[servers[0]]
-        return self._failures(reply.replies if isinstance(reply, BlocksForwarded) else replies, BlocksTaken)
+        return self._find_failures(reply.replies if isinstance(reply, BlocksForwarded) else replies, BlocksTaken)
 
     def _sync(self, opened: OpenChunk) -> Generator[Any, Any, Failures]:
         """Flush the blocks that all replicas have accepted, and drop them from the buffer."""
@@ -260,17 +260,17 @@ class BlockChunk:
 
     def _query_all(self, servers: tuple[int, ...], request: object, deadline_ns: int) -> Generator[Any, Any, Failures]:
         replies = yield self._calls.query_all(servers, request, deadline_ns)
-        return self._failures(replies, BlocksTaken)
+        return self._find_failures(replies, BlocksTaken)
 
-    def _failures(self, replies: dict[int, Any], expected: type) -> Failures:
+    def _find_failures(self, replies: dict[int, Any], expected: type) -> Failures:
         if all(isinstance(reply, expected) for reply in replies.values()):
             return None
         others = {server: reply for server, reply in replies.items() if not isinstance(reply, expected)}
         self._reason = "; ".join(
-            [f"{self._calls.address_of(replica)}: {_reported(reply)}" for replica, reply in others.items()]
+            [f"{self._calls.address_of(replica)}: {_describe_failure(reply)}" for replica, reply in others.items()]
         )
         failed = tuple([server for server, reply in others.items() if not getattr(reply, "closed", False)])
-        self._calls.suspects.failed(failed, self._calls.sim.now)
+        self._calls.suspects.suspect(failed, self._calls.sim.now)
         return failed
 
     def _read_one(
@@ -303,10 +303,10 @@ class BlockChunk:
                 )
             except CallFailed as error:
                 reason = str(error)
-                calls.suspects.failed((servers[position],), calls.sim.now)
+                calls.suspects.suspect((servers[position],), calls.sim.now)
                 yield from calls.reader.skip_dead(_to_place(opened), servers, position, retry)
                 continue
-            calls.suspects.answered(server)
+            calls.suspects.clear(server)
             if isinstance(reply, BlocksRead):
                 if retry.now_ns - sent_ns >= calls.slow_after_ns:
                     self._slow_count = count
@@ -329,18 +329,18 @@ class BlockChunk:
 
         ``since_ns``: start of the failed attempt.
         """
-        retry.failed_at(since_ns)
+        retry.record_failure(since_ns)
         if failed:
             yield from retry.reopen(since_ns, self._reason)
         while self._opened is before:
-            yield from self._alone(partial(self._change, failed, retry))
+            yield from self._run_alone(partial(self._change, failed, retry))
 
     def _level(self, retry: RetryState) -> Steps:
         """Wait until all replicas have the same blocks."""
         while not self._is_level:
-            yield from self._alone(partial(self._compare, retry))
+            yield from self._run_alone(partial(self._compare, retry))
 
-    def _alone(self, steps: Callable[[], Steps]) -> Steps:
+    def _run_alone(self, steps: Callable[[], Steps]) -> Steps:
         """Run ``steps`` as the only recovery of this chunk; if one is already running, wait for it instead."""
         if self._changing is not None:
             yield self._changing
@@ -349,11 +349,11 @@ class BlockChunk:
         try:
             yield from steps()
         except SimulatedError:
-            self._changed()
+            self._on_change_ended()
             raise
-        self._changed()
+        self._on_change_ended()
 
-    def _changed(self) -> None:
+    def _on_change_ended(self) -> None:
         changing, self._changing = self._changing, None
         if changing is not None:
             changing.arrived(None)
@@ -379,13 +379,13 @@ class BlockChunk:
             since_ns, opened, calls = retry.now_ns, self._opened, self._calls
             request = CompareBlocks(opened.chunk, opened.version)
             replies = yield calls.query_all(opened.servers, request, calls.slow_after_ns)
-            failed = self._failures(replies, BlockNumbers)
+            failed = self._find_failures(replies, BlockNumbers)
             if failed is None:
                 failed = yield from self._equalise(opened, replies)
             if failed is None:
                 self._is_level = True
                 return
-            retry.failed_at(since_ns)
+            retry.record_failure(since_ns)
             if failed:
                 yield from retry.reopen(since_ns, self._reason)
             yield from self._change(failed, retry)
@@ -407,7 +407,7 @@ class BlockChunk:
                 continue
             request = ReadBlocks(opened.chunk, opened.version, place, 1, self._block_bytes, has_idle_timeout=True)
             replies = yield self._calls.query_all((server,), request, self._calls.slow_after_ns)
-            failed = self._failures(replies, BlocksRead)
+            failed = self._find_failures(replies, BlocksRead)
             if failed is not None:
                 return failed
             if not all(block.is_sound for _, block in replies[server].blocks):
@@ -423,6 +423,6 @@ def _to_place(opened: OpenChunk) -> ChunkPlace:
     return ChunkPlace(opened.chunk, opened.version, opened.length_bytes, opened.servers)
 
 
-def _reported(reply: object) -> str:
+def _describe_failure(reply: object) -> str:
     """Return the error text of a failed replica's reply."""
     return reply.reason if isinstance(reply, BlocksRefused) else str(reply)

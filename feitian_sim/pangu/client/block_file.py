@@ -66,9 +66,9 @@ class BlockFile:
         self._check(offset, length)
         yield from self._calls.run("block-preload", self.path, 0, lambda p: self._preload(offset, length, p))
 
-    def written(self) -> Generator[Any, Any, list[int]]:
+    def list_written(self) -> Generator[Any, Any, list[int]]:
         """The numbers of all blocks that were ever written, ascending."""
-        places: list[int] = yield from self._calls.run("block-map", self.path, 0, self._written)
+        places: list[int] = yield from self._calls.run("block-map", self.path, 0, self._list_written)
         return places
 
     def flush(self) -> Steps:
@@ -94,7 +94,9 @@ class BlockFile:
                 "beyond-end",
             )
 
-    def _parts(self, first: int, count: int, piece_bytes: int = PIECE_BYTES) -> Iterator[tuple[BlockChunk, int, int]]:
+    def _split_range(
+        self, first: int, count: int, piece_bytes: int = PIECE_BYTES
+    ) -> Iterator[tuple[BlockChunk, int, int]]:
         """Split a block range into requests, yielding (chunk, first block index in the chunk, block count)."""
         per_chunk, at_once = self._calls.config.chunk_size // self.block_bytes, max(1, piece_bytes // self.block_bytes)
         while count:
@@ -107,7 +109,7 @@ class BlockFile:
     def _read(self, offset: int, length: int, retry: RetryState) -> Steps:
         first, started_ns, values = offset // self.block_bytes, self._sim.now, list[bytes]()
         yield from self._hold(retry)
-        for chunk, place, count in self._parts(first, length // self.block_bytes):
+        for chunk, place, count in self._split_range(first, length // self.block_bytes):
             values += yield from chunk.read(place, count, retry)
         # A replica that was left behind would not know of another writer.
         yield from self._hold(retry)
@@ -121,7 +123,7 @@ class BlockFile:
         number, first, done, name = self._writes, offset // self.block_bytes, 0, self._holder
         if self._sim.facts.wants(BlocksSent):
             self._sim.emit(BlocksSent(name, self.path, number, first, values_of(values)))
-        for chunk, place, count in self._parts(first, len(values)):
+        for chunk, place, count in self._split_range(first, len(values)):
             yield from chunk.write(place, values[done : done + count], retry)
             done += count
             if chunk.unflushed_bytes >= self._calls.config.block_file.unflushed:
@@ -131,14 +133,14 @@ class BlockFile:
 
     def _preload(self, offset: int, length: int, retry: RetryState) -> Steps:
         yield from self._hold(retry)
-        for chunk, place, count in self._parts(offset // self.block_bytes, length // self.block_bytes, length):
+        for chunk, place, count in self._split_range(offset // self.block_bytes, length // self.block_bytes, length):
             yield from chunk.preload(place, count, retry)
 
-    def _written(self, retry: RetryState) -> Generator[Any, Any, list[int]]:
+    def _list_written(self, retry: RetryState) -> Generator[Any, Any, list[int]]:
         yield from self._hold(retry)
         per_chunk, found = self._calls.config.chunk_size // self.block_bytes, list[int]()
         for position, chunk in enumerate(self._chunks):
-            found += [position * per_chunk + place for place in (yield from chunk.written(retry))]
+            found += [position * per_chunk + place for place in (yield from chunk.list_written(retry))]
         return found
 
     def _flush(self, retry: RetryState) -> Steps:
@@ -148,7 +150,7 @@ class BlockFile:
         if len(unflushed) == 1:
             yield from unflushed[0].flush(retry)
         elif unflushed:
-            flushes = [self._sim.process(_caught(chunk.flush(retry))) for chunk in unflushed]
+            flushes = [self._sim.process(_catch_error(chunk.flush(retry))) for chunk in unflushed]
             yield self._sim.all_of(flushes)
             for failure in [flush.value for flush in flushes if flush.value is not None]:
                 raise failure
@@ -178,12 +180,12 @@ class BlockFile:
         """Renew the lease in the background. If that fails, the first operation that needs it gets the error."""
         try:
             with self._calls.retry_state() as retry:
-                yield from _caught(self._renew(retry))
+                yield from _catch_error(self._renew(retry))
         finally:
             self._is_renewing = False
 
 
-def _caught(steps: Steps) -> Generator[Any, Any, PanguError | None]:
+def _catch_error(steps: Steps) -> Generator[Any, Any, PanguError | None]:
     """Run the generator ``steps``; return the :class:`PanguError` that it raises, or None."""
     try:
         yield from steps

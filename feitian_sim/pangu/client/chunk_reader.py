@@ -76,7 +76,7 @@ class ReadPath:
         distance, machines, here = self._datacenter.network.distance, self._datacenter.machines, self._endpoint.machine
         replicas, now_ns = [Replica(server, distance(here, machines[server])) for server in servers], self._sim.now
         ranked = order_servers(self._selector, replicas, now_ns, self._stream) if replicas else []
-        if avoided := self._suspects.avoided(now_ns):
+        if avoided := self._suspects.list_suspects(now_ns):
             ranked.sort(key=avoided.__contains__)
         return ranked
 
@@ -88,7 +88,7 @@ class ReadPath:
     def skip_dead(self, place: ChunkPlace, servers: list[int], failed: int, retry: RetryState) -> Steps:
         """After ``servers[failed]`` has not answered, move those after it to the end that the master knows are dead."""
         if len(servers) - failed > 2 and (yield from self.groups.learn_dead(place, retry)):
-            avoided = self._suspects.avoided(self._sim.now)
+            avoided = self._suspects.list_suspects(self._sim.now)
             servers[failed + 1 :] = sorted(servers[failed + 1 :], key=avoided.__contains__)
 
     def request_read(
@@ -99,18 +99,20 @@ class ReadPath:
         Returns the server whose reply counts, and that reply. Raises CallFailed if it is an error. That server moves to
         ``servers[position]``, so that a caller that continues does not read from it twice.
         """
-        first, deadline_ns = servers[position], retry.left_ns(max_ns)
+        first, deadline_ns = servers[position], retry.compute_timeout_ns(max_ns)
         if self.backups is None:
-            return first, (yield retry.bounded(self.sender.query(self._address_of(first), request, deadline_ns), max_ns))
+            return first, (
+                yield retry.limit_wait(self.sender.query(self._address_of(first), request, deadline_ns), max_ns)
+            )
         others = servers[position + 1 :]
 
         def read(candidates: list[int]) -> Reads:
             return {server: (self._address_of(server), request) for server in candidates[:1]}
 
-        def hedged(replies: Replies, pending: Collection[int]) -> Reads:
+        def create_hedged_reads(replies: Replies, pending: Collection[int]) -> Reads:
             return read([server for server in others if server not in replies and server not in pending])
 
-        def winner(replies: Replies) -> int | None:
+        def find_winner(replies: Replies) -> int | None:
             # Only the first server's rejection ends the race: the others' say nothing about the read in progress.
             for server, reply in replies.items():
                 if isinstance(reply, ChunkPulled | BlocksRead) or (server == first and not isinstance(reply, CallError)):
@@ -120,13 +122,13 @@ class ReadPath:
         race = self.backups.race(
             read([first]),
             read(others),
-            hedged,
-            lambda replies: winner(replies) is not None,
-            lambda server: self._suspects.failed((server,), self._sim.now),
+            create_hedged_reads,
+            lambda replies: find_winner(replies) is not None,
+            lambda server: self._suspects.suspect((server,), self._sim.now),
             deadline_ns,
         )
-        replies = yield retry.bounded(race, max_ns)
-        server = winner(replies)
+        replies = yield retry.limit_wait(race, max_ns)
+        server = find_winner(replies)
         if server is None:
             # All have failed or were cancelled. A server cancels its peer only if it answers itself.
             server = first if first in replies else next(iter(replies))
@@ -135,9 +137,9 @@ class ReadPath:
             raise CallFailed(replies[server])
         return server, replies[server]
 
-    def fault_in(self, chunk: int, server: int, reply: ChunkPulled | PullRefused) -> str:
+    def check_reply(self, chunk: int, server: int, reply: ChunkPulled | PullRefused) -> str:
         """Return why a server's reply is unusable, or "" if it is sound. Damaged data is reported to the master."""
-        self._suspects.answered(server)
+        self._suspects.clear(server)
         if isinstance(reply, PullRefused):
             return f"{self._address_of(server)}: {reply.reason}"
         if checksum(reply.extents) == reply.crc:
@@ -181,10 +183,10 @@ class ReadPath:
                 server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns, retry)
             except CallFailed as error:
                 reason = str(error)
-                self._suspects.failed((servers[failed],), self._sim.now)
+                self._suspects.suspect((servers[failed],), self._sim.now)
                 yield from self.skip_dead(source, servers, failed, retry)
                 continue
-            if fault := self.fault_in(source.chunk, server, reply):
+            if fault := self.check_reply(source.chunk, server, reply):
                 reason = fault
                 continue
             replicas, has_failed = replicas - 1, False

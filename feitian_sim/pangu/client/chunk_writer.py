@@ -75,7 +75,7 @@ class WritePath:
             opened = yield self._endpoint.query(
                 primary,
                 OpenWrite(target.chunk, target.version, length_bytes, tuple(others), pipeline),
-                retry.left_ns(self._deadline_ns),
+                retry.compute_timeout_ns(self._deadline_ns),
             )
             if not isinstance(opened, WriteOpened):
                 rejected: WriteRefused = opened
@@ -84,16 +84,16 @@ class WritePath:
                 pipeline.flows, ended = self._start_flows(transfers, length_bytes)
                 retry.progress.flows = [(target.chunk, pipeline.flows[-1])] if transfers[-1].disks else []
                 try:
-                    broken = yield from self._await_transfer(retry.bounded(ended, self._deadline_ns), retry, renewal)
+                    broken = yield from self._await_transfer(retry.limit_wait(ended, self._deadline_ns), retry, renewal)
                 except (CallFailed, PanguError):
                     _cancel(pipeline.flows)
                     raise
                 if broken is not None:
                     _cancel(pipeline.flows)
-                    return WriteRefused(f"the transfer failed: {broken}", failed=self._unreachable(target))
+                    return WriteRefused(f"the transfer failed: {broken}", failed=self._list_unreachable(target))
                 pipeline.ended_ns = self._sim.now
             committed: Pushed = yield self._endpoint.query(
-                primary, CommitWrite(opened.session, extents), retry.left_ns(self._deadline_ns)
+                primary, CommitWrite(opened.session, extents), retry.compute_timeout_ns(self._deadline_ns)
             )
         except CallFailed as error:
             return WriteRefused(str(error), failed=(primary,))
@@ -159,7 +159,7 @@ class WritePath:
         """Return the indexes of the chunk's replica servers that have these addresses."""
         return tuple(server for server in target.servers if self._address_of(server) in addresses)
 
-    def _unreachable(self, target: Leased) -> tuple[str, ...]:
+    def _list_unreachable(self, target: Leased) -> tuple[str, ...]:
         """Return the addresses of unreachable replicas. A real client learns these from the pipeline's acks."""
         network, here = self._datacenter.network, self._endpoint.machine
         return tuple(

@@ -31,7 +31,7 @@ from feitian_sim.pangu.client.via_primary import query_primary
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.extents import Extent, checksum, total_bytes
 from feitian_sim.pangu.content.stored_extents import StoredExtents
-from feitian_sim.pangu.content.stripes import decoded
+from feitian_sim.pangu.content.stripes import decode_piece
 from feitian_sim.pangu.facts.stripes import DegradedRead
 from feitian_sim.pangu.messages.chunks import ChunkPulled, PullChunk
 from feitian_sim.pangu.messages.master import ChunkPlace
@@ -76,14 +76,14 @@ class CodedReads:
         """
         stripe = place.stripe
         assert stripe is not None, f"chunk {place.chunk} is not coded"
-        missing = stripe.missing | stripe.on(self._suspects.avoided(self._sim.now))
+        missing = stripe.missing | stripe.on(self._suspects.list_suspects(self._sim.now))
         absent = [piece for piece in ranges if missing >> piece & 1]
         if not absent and not self._via_primary:
             return {}
         spans = {piece: span for piece, span in ranges.items() if piece not in absent}
         sources: dict[int, tuple[int, ...]] = {}
         for piece in absent:
-            more = self._still_wanted(stripe, piece, missing, list(spans))
+            more = self._list_unread_pieces(stripe, piece, missing, list(spans))
             reads = None if more is None else stripe.reads(self._code, piece, missing, [*spans, *more])
             if reads is None:
                 return {}
@@ -91,7 +91,7 @@ class CodedReads:
             for source in reads:
                 low, high = spans.get(source, (start, end))
                 spans[source] = min(low, start), max(high, end)
-        traffic_class = self._class_of(records)
+        traffic_class = self._choose_traffic_class(records)
         requests = {
             piece: PullChunk(
                 chunk=stripe.chunks[piece],
@@ -120,8 +120,10 @@ class CodedReads:
     ) -> Generator[Any, Any, Replies]:
         calls = []
         for piece, request in requests.items():
-            answer = self._path.sender.query(self._address_of(servers[piece]), request, retry.left_ns(self._deadline_ns))
-            calls.append(await_outcome(retry.bounded(answer, self._deadline_ns)))
+            answer = self._path.sender.query(
+                self._address_of(servers[piece]), request, retry.compute_timeout_ns(self._deadline_ns)
+            )
+            calls.append(await_outcome(retry.limit_wait(answer, self._deadline_ns)))
         return dict(zip(requests, (yield from run_in_parallel(self._sim, calls)), strict=True))
 
     def _read_from_primary(
@@ -136,13 +138,13 @@ class CodedReads:
                 self._endpoint, self._address_of(primary), request, self._deadline_ns, retry
             )
         except CallFailed as failure:
-            self._suspects.failed((primary,), self._sim.now)
+            self._suspects.suspect((primary,), self._sim.now)
             retry.fail_over(since_ns, str(failure))
             return {}
         retry.progress.relays = (primary,)
         return replies
 
-    def _class_of(self, records: bool) -> TrafficClass:
+    def _choose_traffic_class(self, records: bool) -> TrafficClass:
         return "online" if records and self._traffic_class == "normal" else self._traffic_class
 
     def pull(
@@ -165,13 +167,13 @@ class CodedReads:
         piece = stripe.chunks.index(place.chunk)
         left_bytes = max(0, stripe.lengths[piece] - offset_bytes)
         size_bytes = left_bytes if length_bytes < 0 else min(left_bytes, length_bytes)
-        traffic_class, flows = self._class_of(records), retry.progress.flows
+        traffic_class, flows = self._choose_traffic_class(records), retry.progress.flows
 
         def request(source: int) -> PullChunk:
             chunk, version = stripe.chunks[source], stripe.versions[source]
             return PullChunk(chunk, version, offset_bytes, size_bytes, traffic_class=traffic_class, flows=flows)
 
-        avoided = self._suspects.avoided(self._sim.now)
+        avoided = self._suspects.list_suspects(self._sim.now)
         is_tried_first = any(server not in avoided for server in place.servers)
         replies: Replies = {}
         if fetched:
@@ -179,9 +181,9 @@ class CodedReads:
             if is_tried_first:
                 read = Pieces(stripe, {piece: replies.pop(piece)})
                 if piece in read.got:
-                    got = _as_reply(place, stripe, read.got[piece], request(piece), records)
+                    got = _build_reply(place, stripe, read.got[piece], request(piece), records)
                     return Pull(got, 0, servers=(stripe.servers[piece],))
-                self._suspects.failed(read.silent, self._sim.now)
+                self._suspects.suspect(read.silent, self._sim.now)
                 retry.fail_over(start_ns, read.reason)
         elif is_tried_first and self._path.backups is not None and len(place.servers) == 1:
             (server,) = place.servers
@@ -210,7 +212,7 @@ class CodedReads:
                 return Pull(None, 1, str(error))
             reply = replies.pop(piece, None)
             if reply is not None:
-                fault = str(reply) if isinstance(reply, CallError) else self._path.fault_in(place.chunk, server, reply)
+                fault = str(reply) if isinstance(reply, CallError) else self._path.check_reply(place.chunk, server, reply)
                 if not fault:
                     return Pull(reply, 0, servers=(server,))
                 retry.fail_over(start_ns, fault)
@@ -247,14 +249,14 @@ class CodedReads:
         read_bytes = failed = 0
         reads, ended = Pieces(stripe, replies), list(replies)
         while True:
-            self._suspects.failed(reads.silent, self._sim.now)
+            self._suspects.suspect(reads.silent, self._sim.now)
             if reads.silent or (not ended and retry.is_stalled):
                 yield from self._path.groups.learn_dead(place, retry)
             got.update(reads.got)
             missing |= mask_of(source for source in ended if source not in got)
             read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)
             is_enough = backups is not None and self._suffice(stripe, piece, got)
-            wanted = [] if is_enough else self._still_wanted(stripe, piece, missing, list(got))
+            wanted = [] if is_enough else self._list_unread_pieces(stripe, piece, missing, list(got))
             if wanted is None:
                 return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
             if not wanted:
@@ -264,19 +266,19 @@ class CodedReads:
                 )
                 yield computed
                 self._sim.emit(DegradedRead(self._name, place.chunk, size_bytes, len(got), read_bytes, start_ns))
-                extents = decoded(self._code, stripe, piece, got)
+                extents = decode_piece(self._code, stripe, piece, got)
                 servers = tuple(stripe.servers[source] for source in got)
-                return Pull(_as_reply(place, stripe, extents, request(piece), records), failed, servers=servers)
+                return Pull(_build_reply(place, stripe, extents, request(piece), records), failed, servers=servers)
             if reads.failed:
                 retry.fail_over(start_ns, f"a piece of the stripe of chunk {place.chunk} could not be read")
             try:
                 if backups is None:
                     requests, done = {source: request(source) for source in wanted}, CallEvent(self._sim)
-                    timeout_ns = retry.left_ns(self._deadline_ns)
+                    timeout_ns = retry.compute_timeout_ns(self._deadline_ns)
                     PieceReads(self._path.sender, self._address_of, stripe, requests, timeout_ns, done.arrived)
-                    reads, ended = (yield retry.bounded(done, self._deadline_ns)), wanted
+                    reads, ended = (yield retry.limit_wait(done, self._deadline_ns)), wanted
                 else:
-                    first = self._addressed(stripe, request, wanted)
+                    first = self._address_reads(stripe, request, wanted)
                     replies = yield self._race(
                         backups=backups,
                         stripe=stripe,
@@ -303,38 +305,38 @@ class CodedReads:
         retry: RetryState,
     ) -> CallEvent:
         """Read ``piece`` itself, or the fragments that decode it with those in ``got``; others are the backups."""
-        addressed = partial(self._addressed, stripe, request)
+        addressed = partial(self._address_reads, stripe, request)
 
-        def sound(replies: Replies) -> list[int]:
+        def list_sound(replies: Replies) -> list[int]:
             return [*got, *Pieces(stripe, {source: replies[source] for source in replies if source != piece}).got]
 
-        def instead(replies: Replies, slow: Collection[int]) -> list[int]:
-            have = sound(replies)
+        def choose_backups(replies: Replies, slow: Collection[int]) -> list[int]:
+            have = list_sound(replies)
             avoided = missing | mask_of(source for source in (piece, *replies, *slow) if source not in have)
             unused = [source for source, server in enumerate(stripe.servers) if server != NONE and source not in have]
-            return self._still_wanted(stripe, piece, avoided, have) or [
+            return self._list_unread_pieces(stripe, piece, avoided, have) or [
                 spare for spare in unused if not avoided >> spare & 1
             ]
 
         tied: list[int] = []
         if backups.ties and piece in first:
-            tied = self._still_wanted(stripe, piece, missing, got) or []
+            tied = self._list_unread_pieces(stripe, piece, missing, got) or []
         elif backups.ties:
-            tied = instead({}, first)[:1]
+            tied = choose_backups({}, first)[:1]
             group = {*got, *first, *tied}
             if not all(self._suffice(stripe, piece, group - {source}) for source in first):
                 tied = []
         race = backups.race(
             first,
             addressed(tied),
-            lambda replies, pending: addressed(instead(replies, pending)),
-            lambda replies: piece in replies or self._suffice(stripe, piece, sound(replies)),
-            lambda source: self._suspects.failed((stripe.servers[source],), self._sim.now),
-            retry.left_ns(self._deadline_ns),
+            lambda replies, pending: addressed(choose_backups(replies, pending)),
+            lambda replies: piece in replies or self._suffice(stripe, piece, list_sound(replies)),
+            lambda source: self._suspects.suspect((stripe.servers[source],), self._sim.now),
+            retry.compute_timeout_ns(self._deadline_ns),
         )
-        return retry.bounded(race, self._deadline_ns)
+        return retry.limit_wait(race, self._deadline_ns)
 
-    def _addressed(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
+    def _address_reads(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
         return {source: (self._address_of(stripe.servers[source]), request(source)) for source in sources}
 
     def _suffice(self, stripe: StripePlace, piece: int, sources: Collection[int]) -> bool:
@@ -342,18 +344,18 @@ class CodedReads:
         absent = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in sources)
         return stripe.reads(self._code, piece, absent) is not None
 
-    def _still_wanted(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
+    def _list_unread_pieces(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
         """Return the stripe fragments still to be read besides ``got``, or None if too few are available."""
         near = self._path.rank([server for server in stripe.servers if server != NONE])
         order = [*got, *(index for server in near for index, holder in enumerate(stripe.servers) if holder == server)]
-        suspect = stripe.on(self._suspects.avoided(self._sim.now)) & ~mask_of(got)
+        suspect = stripe.on(self._suspects.list_suspects(self._sim.now)) & ~mask_of(got)
         reads = stripe.reads(self._code, piece, missing | suspect, order) or stripe.reads(
             self._code, piece, missing, order
         )
         return None if reads is None else [source for source in reads if source not in got]
 
 
-def _as_reply(
+def _build_reply(
     place: ChunkPlace, stripe: StripePlace, extents: Sequence[Extent], request: PullChunk, records: bool
 ) -> ChunkPulled:
     """Return what a server would reply to ``request`` if its chunk held ``extents``."""

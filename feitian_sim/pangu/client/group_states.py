@@ -56,7 +56,7 @@ class GroupStates:
         """Return the chunks that are below the minimum without the servers that this client suspects."""
         if not self._active_pieces:
             return []
-        suspects = self._suspects.avoided(self._sim.now)
+        suspects = self._suspects.list_suspects(self._sim.now)
         return [place for place in places if self._is_blocked(place, suspects)]
 
     def await_active(self, places: Sequence[ChunkPlace], retry: RetryState) -> Generator[Any, Any, Located]:
@@ -86,7 +86,7 @@ class GroupStates:
         for place in located.places:
             if place.chunk in known:
                 gone = [server for server in _list_servers(known[place.chunk]) if server not in _list_servers(place)]
-                self._suspects.failed(gone, self._sim.now)
+                self._suspects.suspect(gone, self._sim.now)
         return located
 
     def _is_blocked(self, place: ChunkPlace, suspects: Collection[int]) -> bool:

@@ -155,14 +155,14 @@ class LogWriter:
         """
         now_ns = self._sim.now
         number = self._sim.unfinished.start(now_ns, Operation.kind, "append", self.load or SERVICES, self.path)
-        ended = partial(self._sim.call_later, 0, owner.run, self._appended, number, size_bytes, now_ns, done)
+        ended = partial(self._sim.call_later, 0, owner.run, self._on_append_ended, number, size_bytes, now_ns, done)
         try:
             self._submit(size_bytes, value, ended)
         except PanguError as failure:
             ended(0, failure)
         return number
 
-    def _appended(
+    def _on_append_ended(
         self,
         number: int,
         size_bytes: int,
@@ -187,7 +187,7 @@ class LogWriter:
             if self._change is not None:
                 yield self._change
             left = self._chunk.chunk
-            request = SealLog(self.path, self.name, left, self._acknowledged_bytes, self._incomplete())
+            request = SealLog(self.path, self.name, left, self._acknowledged_bytes, self._list_incomplete())
             with self._new_retry_state() as retry:
                 yield from self._master.query(request, retry)
         except PanguError as failure:
@@ -228,7 +228,7 @@ class LogWriter:
     def _send(self, append: _Append) -> None:
         """Send an append to all replicas at once."""
         chunk, extent = self._chunk, append.extent
-        self._acknowledged.issued(chunk.chunk, (extent,))
+        self._acknowledged.on_issued(chunk.chunk, (extent,))
         if self._sim.facts.wants(BytesSent):
             self._sim.emit(BytesSent(self.name, chunk.chunk, content_of((extent,))))
         message = AppendLog(chunk.chunk, chunk.version, self._sent_bytes, extent, append.crc)
@@ -237,7 +237,7 @@ class LogWriter:
         now_ns = self._sim.now
         calls: dict[int, PendingCall] = {}
         for address, server in self._addresses.items():
-            calls[server] = self._endpoint.call(address, message, self._deadline_ns, self._replied, self._on_error)
+            calls[server] = self._endpoint.call(address, message, self._deadline_ns, self._on_reply, self._on_error)
             if self._held[server] == message.offset_bytes:
                 # It had answered everything.
                 self._last_seen_ns[server] = now_ns
@@ -247,14 +247,14 @@ class LogWriter:
         if self._watch is None:
             self._watch = self._endpoint.owner.timer(self._slow_ns, self._check, chunk.chunk)
 
-    def _replied(self, reply: LogAppended | AppendRefused) -> None:
+    def _on_reply(self, reply: LogAppended | AppendRefused) -> None:
         """Handle a replica's reply to an append, and acknowledge the appends that enough replicas now hold."""
         if reply.chunk != self._chunk.chunk or self._change is not None:
             return
         if isinstance(reply, AppendRefused):
             if not reply.fenced:
-                self._suspects.failed((reply.server,), self._sim.now)
-            self._failed(reply.server, reply.reason)
+                self._suspects.suspect((reply.server,), self._sim.now)
+            self._on_replica_failed(reply.server, reply.reason)
             return
         held, server, length_bytes = self._held, reply.server, reply.length_bytes
         # Answers can overtake each other on their way.
@@ -277,13 +277,13 @@ class LogWriter:
         """Whether a working replica still lacks appends that were acknowledged by one replica alone."""
         if self._needed > 1 or self._change is not None:
             return False
-        return any(server not in self._at_fault for server in self._incomplete())
+        return any(server not in self._at_fault for server in self._list_incomplete())
 
-    def _unanswered(self, chunk: int, error: CallError) -> None:
+    def _on_call_failed(self, chunk: int, error: CallError) -> None:
         if chunk == self._chunk.chunk and self._change is None:
             server = self._addresses[error.address]
-            self._suspects.failed((server,), self._sim.now)
-            self._failed(server, str(error))
+            self._suspects.suspect((server,), self._sim.now)
+            self._on_replica_failed(server, str(error))
 
     def _check(self, chunk: int) -> None:
         """Abandon the chunk if a replica has timed out; otherwise check again at the next possible timeout."""
@@ -302,8 +302,8 @@ class LogWriter:
                 if silent_ns > now_ns:
                     next_ns = min(next_ns, silent_ns)
                     continue
-                self._suspects.failed((server,), now_ns)
-                self._failed(server, "a replica is too slow")
+                self._suspects.suspect((server,), now_ns)
+                self._on_replica_failed(server, "a replica is too slow")
         if next_ns < _NEVER:
             self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._check, chunk)
 
@@ -313,7 +313,7 @@ class LogWriter:
         limit_stragglers(calls.values())
         return max(self._last_seen_ns[server], calls[server].active_ns)
 
-    def _failed(self, server: int, reason: str) -> None:
+    def _on_replica_failed(self, server: int, reason: str) -> None:
         """Record that a replica has missed an append, and start switching to a new chunk."""
         self._at_fault[server] = reason
         self._leaving = True
@@ -326,7 +326,7 @@ class LogWriter:
         while sent and sent[0].end_bytes <= length_bytes:
             append = sent.popleft()
             extent, start_bytes = append.extent, append.end_bytes - append.extent.length_bytes
-            self._acknowledged.acknowledged(self.path, chunk.chunk, (extent,))
+            self._acknowledged.on_acknowledged(self.path, chunk.chunk, (extent,))
             if self._sim.facts.wants(BytesAcknowledged):
                 content = content_of((extent,))
                 self._sim.emit(BytesAcknowledged(self.name, chunk.chunk, start_bytes, content))
@@ -335,7 +335,7 @@ class LogWriter:
                 self._sim.emit(LogRecordAcknowledged(self.name, self.path, offset_bytes, content))
             append.ended(chunk.offset_bytes + start_bytes, None)
         if self._retry is not None:
-            self._retry.progressed()
+            self._retry.record_progress()
             self._retry = None
         if self._all_ended is not None:
             self._notify_all_ended(self._all_ended)
@@ -351,16 +351,16 @@ class LogWriter:
         """Switch to a new chunk once no pending append can still be acknowledged in the current one."""
         is_over = not self._sent or len(self._held) - len(self._at_fault) < self._needed
         if is_over and self._change is None and not self._is_catching_up():
-            self._change = self._endpoint.owner.process(self._next_chunk())
+            self._change = self._endpoint.owner.process(self._switch_chunk())
             if self._all_ended is not None:
                 self._notify_all_ended(self._all_ended)
 
-    def _next_chunk(self) -> Steps:
+    def _switch_chunk(self) -> Steps:
         try:
             if self._retry is None:
                 self._retry = self._new_retry_state()
                 if self._at_fault:
-                    self._retry.failed_at(self._sent[0].started_ns if self._sent else self._sim.now)
+                    self._retry.record_failure(self._sent[0].started_ns if self._sent else self._sim.now)
             elif self._at_fault:
                 # The last chunk has failed before anything was acknowledged in it.
                 yield from self._retry.wait(self._sim.now, next(iter(self._at_fault.values())))
@@ -370,9 +370,9 @@ class LogWriter:
 
     def _extend(self, retry: RetryState) -> Steps:
         anywhere = ExtendLog(
-            self.path, self.name, self._machine, self._chunk.chunk, self._acknowledged_bytes, self._incomplete()
+            self.path, self.name, self._machine, self._chunk.chunk, self._acknowledged_bytes, self._list_incomplete()
         )
-        avoided = self._suspects.avoided(retry.now_ns) if self._keeps_suspects else tuple(self._at_fault)
+        avoided = self._suspects.list_suspects(retry.now_ns) if self._keeps_suspects else tuple(self._at_fault)
         wish = replace(anywhere, exclude=avoided)
         made: ChunkCreated = yield from self._master.query(wish, retry, anywhere)
         if self._chunk.chunk >= 0:
@@ -381,7 +381,7 @@ class LogWriter:
                 self._acknowledge(sealed_bytes)
         self._chunk = made
         self._addresses = {self._address_of(server): server for server in made.servers}
-        self._on_error = partial(self._unanswered, made.chunk)
+        self._on_error = partial(self._on_call_failed, made.chunk)
         self._held = dict.fromkeys(made.servers, 0)
         self._last_seen_ns = {}
         self._calls.clear()
@@ -395,7 +395,7 @@ class LogWriter:
         self._leaving, self._change = False, None
         self._send_waiting()
 
-    def _incomplete(self) -> tuple[int, ...]:
+    def _list_incomplete(self) -> tuple[int, ...]:
         """The replicas that are missing acknowledged data."""
         return tuple([server for server, held in self._held.items() if held < self._acknowledged_bytes])
 
@@ -407,7 +407,7 @@ class LogWriter:
         if isinstance(error, PanguRejected):
             self._over = error
         if self._retry is not None:
-            self._retry.progressed()
+            self._retry.record_progress()
         self._change = self._retry = None
         failed = [*self._sent, *self._waiting]
         self._sent.clear()

@@ -35,7 +35,7 @@ class MasterCalls:
             since_ns = self._sim.now
             try:
                 answer = CallEvent(self._sim)
-                self._finder.call(message, retry.left_ns(self._call_ns), answer.arrived, answer.failed)
+                self._finder.call(message, retry.compute_timeout_ns(self._call_ns), answer.arrived, answer.failed)
                 reply = yield answer
             except CallFailed as error:
                 updates = CallEvent(self._sim)

@@ -71,7 +71,7 @@ class ReadOperations:
         self, path: str, offset: int, length: int | None, retry: RetryState, records: list[Extent], cached: bool
     ) -> Generator[Any, Any, int]:
         """Append the records that start in a byte range of a file to ``records``, and return their size in bytes."""
-        if cached and length is not None and (part := self._in_open_chunk(path, offset, length, retry)) is not None:
+        if cached and length is not None and (part := self._map_to_open_chunk(path, offset, length, retry)) is not None:
             got = yield from self._read_chunk(path, part, retry, records=True)
             if got is not None and got.length_bytes >= part[1] + length:
                 records += got.extents
@@ -124,13 +124,13 @@ class ReadOperations:
             for piece, part in zip(pieces, parts, strict=True)
         ]
         pulled: list[ChunkPulled | None] = yield from run_in_parallel(self._sim, reads)
-        retry.progressed()
+        retry.record_progress()
         retry.progress.complete_step(sum([got.moved_bytes for got in pulled if got is not None]))
         retry.progress.width = 1
         retry.progress.relays = ()
         return pulled
 
-    def _in_open_chunk(self, path: str, offset: int, length: int, retry: RetryState) -> ChunkPart | None:
+    def _map_to_open_chunk(self, path: str, offset: int, length: int, retry: RetryState) -> ChunkPart | None:
         """Map a byte range to the file's unsealed last chunk using cached locations; None if that fails.
 
         This avoids querying the master for each record of a growing log.
@@ -155,7 +155,7 @@ class ReadOperations:
 
     def _split(self, places: Sequence[ChunkPlace], offset: int, length: int | None, *, records: bool) -> list[ChunkPart]:
         """Return the parts of chunks that hold a byte range. Records are stored whole, so they ignore the stripe unit."""
-        parts = _parts(places, offset, None if length is None else offset + length)
+        parts = _split_range(places, offset, None if length is None else offset + length)
         if records or not self._unit_bytes:
             return parts
         by_stripe = groupby(parts, lambda part: places[part[0]].stripe)
@@ -221,7 +221,7 @@ class ReadOperations:
             if place.is_sealed and not place.length_bytes:
                 # Sealed before its first write. It has nothing to read, and may never have had more than one replica.
                 return None
-            promised, started_ns = self._acknowledged.promised(place.chunk), self._sim.now
+            promised, started_ns = self._acknowledged.get_promised_extents(place.chunk), self._sim.now
             replicas = 1 if place.length_bytes else self._replicas_of_open
             if place.stripe is None:
                 outcome = yield from self._path.pull(place, skip, wanted, retry, records=records, replicas=replicas)
@@ -241,10 +241,10 @@ class ReadOperations:
                     distance = self._path.find_max_distance((*outcome.servers, *retry.progress.relays))
                     retry.progress.locality.count(got.moved_bytes, distance)
                 if shared is None:
-                    retry.progressed()
+                    retry.record_progress()
                     retry.progress.complete_step(got.moved_bytes)
                 if records and place.length_bytes:
-                    got = _without_truncated_record(got, place.length_bytes)
+                    got = _drop_truncated_record(got, place.length_bytes)
                 extents = got.extents
                 if not self._acknowledged.is_right(place.chunk, extents, () if records else promised, whole=not records):
                     self._on_wrong(path, place.chunk)
@@ -272,14 +272,14 @@ def _join(extents: Sequence[Extent]) -> tuple[list[Extent], tuple[int, int] | No
     return records, None if first is None else (end_bytes, first.offset_bytes + first.record_bytes - end_bytes)
 
 
-def _without_truncated_record(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
+def _drop_truncated_record(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
     """Drop the last record if truncating the chunk to ``left_bytes`` has cut it short."""
     if got.offset_bytes + total_bytes(got.extents) <= left_bytes:
         return got
     return replace(got, extents=got.extents[:-1])
 
 
-def _parts(places: Sequence[ChunkPlace], offset: int, end: int | None) -> list[ChunkPart]:
+def _split_range(places: Sequence[ChunkPlace], offset: int, end: int | None) -> list[ChunkPart]:
     """Return (chunk index, offset in the chunk, length) for each chunk that overlaps ``offset`` to ``end``.
 
     A chunk may be sealed before it is full. Only the replicas know the length of an unsealed chunk; a length of -1 reads

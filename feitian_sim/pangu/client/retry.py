@@ -74,7 +74,7 @@ class RetryState:
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         if error is None or isinstance(error, PanguError):
-            self.progressed()
+            self.record_progress()
             if error is None or isinstance(error, PanguRejected):
                 self._policy.succeeded(self._sim.now)
         else:
@@ -93,24 +93,24 @@ class RetryState:
 
     def fail_fast(self) -> Steps:
         """Fail an operation that the policy does not allow. This takes time, so that a loop cannot stop the clock."""
-        yield self._sim.timeout(self.left_ns(FAIL_FAST_NS))
+        yield self._sim.timeout(self.compute_timeout_ns(FAIL_FAST_NS))
         raise PanguError(_OPEN)
 
     def _check_circuit(self) -> None:
         if not self._policy.allows(self._sim.now):
             raise PanguError(_OPEN)
 
-    def left_ns(self, max_ns: int) -> int:
+    def compute_timeout_ns(self, max_ns: int) -> int:
         """Timeout of one call: ``max_ns``, or less if the policy or the deadline says so."""
         return min(max_ns, self._policy.timeout_ns(self._sim.now, self._until_ns))
 
-    def bounded(self, answer: CallEvent, max_ns: int) -> CallEvent:
-        """Fail ``answer`` after :meth:`left_ns` if that is below ``max_ns``, even while its data is still streaming."""
-        if (left_ns := self.left_ns(max_ns)) < max_ns:
+    def limit_wait(self, answer: CallEvent, max_ns: int) -> CallEvent:
+        """Fail ``answer`` after :meth:`compute_timeout_ns` if that is below ``max_ns``, even while its data is still streaming."""
+        if (left_ns := self.compute_timeout_ns(max_ns)) < max_ns:
             self._sim.call_later(left_ns, answer.failed, CallError("deadline", "the client"))
         return answer
 
-    def failed_at(self, since_ns: int) -> None:
+    def record_failure(self, since_ns: int) -> None:
         """Record that the attempt started at ``since_ns`` failed; the operation counts as stalled from then."""
         if self._stalled_since_ns < 0:
             self._stalled_since_ns = since_ns
@@ -128,7 +128,7 @@ class RetryState:
             if self._sim.now + self._pause_ns >= self._until_ns:
                 raise self._time_out(reason)
         else:
-            self.failed_at(since_ns)
+            self.record_failure(since_ns)
             self._pause_ns = self._next_attempt(reason, self._streak)
         self.retries += 1
         pause = self._sim.timeout(self._pause_ns)
@@ -141,7 +141,7 @@ class RetryState:
 
         Raises :class:`PanguError` if the policy allows none.
         """
-        self.failed_at(since_ns)
+        self.record_failure(since_ns)
         self._next_attempt(reason, 0)
         self._check_circuit()
 
@@ -171,7 +171,7 @@ class RetryState:
         if self._streak:
             self._streak = self._pause_ns = 0
 
-    def progressed(self) -> None:
+    def record_progress(self) -> None:
         """Record progress (data read or made durable, or the operation ended), and report any stall that ends."""
         self.reset_backoff()
         if self._stalled_since_ns >= 0:

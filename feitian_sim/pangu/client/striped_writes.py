@@ -24,7 +24,7 @@ from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.client.via_primary import query_primary
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.extents import CONTINUED, Extent, checksum, total_bytes
-from feitian_sim.pangu.content.stripes import Extents, parity_of
+from feitian_sim.pangu.content.stripes import Extents, compute_parity
 from feitian_sim.pangu.dataset import cut
 from feitian_sim.pangu.messages.master import Cloned, Done
 from feitian_sim.pangu.messages.stripes import (
@@ -96,7 +96,7 @@ class StripedWrites:
         retry.progress.width = self._code.data_count
         while True:
             since_ns = retry.now_ns
-            preferred = replace(request, exclude=self._suspects.avoided(since_ns))
+            preferred = replace(request, exclude=self._suspects.list_suspects(since_ns))
             reply = yield from self._master.query(preferred, retry, request)
             chunks: tuple[int, ...] = reply.chunks
             on_allocated(chunks)
@@ -104,13 +104,13 @@ class StripedWrites:
             while isinstance(reply, StripeAllocated):
                 yield from self._store(reply, pieces, stored, retry)
                 commit = CommitStripe(
-                    request.path, request.token, chunks[0], tuple(stored), self._suspects.avoided(retry.now_ns)
+                    request.path, request.token, chunks[0], tuple(stored), self._suspects.list_suspects(retry.now_ns)
                 )
                 reply = yield from self._master.query(commit, retry)
                 if isinstance(reply, StripeAllocated) and retry.is_stalled:
                     retry.fail_over(since_ns, "a piece of the stripe could not be stored")
             if isinstance(reply, Done):
-                retry.progressed()
+                retry.record_progress()
                 retry.progress.complete_step(size_bytes)
                 return chunks
             retry.progress.measure()
@@ -122,7 +122,7 @@ class StripedWrites:
         code, inputs = self._code, dict(enumerate(data))
         parities = range(code.data_count, code.width)
         stripe = StripePlace(chunks, (), (*lengths, *[lengths[0]] * len(parities)), ())
-        return [*data, *(parity_of(code, stripe, parity, inputs) for parity in parities)]
+        return [*data, *(compute_parity(code, stripe, parity, inputs) for parity in parities)]
 
     def _store(
         self, stripe: StripeAllocated, pieces: list[Extents], stored: list[int], retry: RetryState
@@ -151,12 +151,12 @@ class StripedWrites:
         for piece, reply in replies.items():
             if isinstance(reply, Cloned):
                 stored[piece] = stripe.servers[piece]
-                self._suspects.answered(stored[piece])
+                self._suspects.clear(stored[piece])
             else:
-                retry.failed_at(since_ns)
+                retry.record_failure(since_ns)
         # A server that rejects a piece, for example after the loss of a disk, can still take those of other stripes.
         silent = (piece for piece, reply in replies.items() if isinstance(reply, CallError))
-        self._suspects.failed((stripe.servers[piece] for piece in silent), retry.now_ns)
+        self._suspects.suspect((stripe.servers[piece] for piece in silent), retry.now_ns)
 
     def _send_to_each(
         self, requests: Mapping[int, WritePiece], servers: tuple[int, ...], retry: RetryState
@@ -164,8 +164,8 @@ class StripedWrites:
         max_ns = self._config.client.data_deadline
         calls = []
         for piece, request in requests.items():
-            answer = self._endpoint.query(self._address_of(servers[piece]), request, retry.left_ns(max_ns))
-            calls.append(await_outcome(retry.bounded(answer, max_ns)))
+            answer = self._endpoint.query(self._address_of(servers[piece]), request, retry.compute_timeout_ns(max_ns))
+            calls.append(await_outcome(retry.limit_wait(answer, max_ns)))
         return dict(zip(requests, (yield from run_in_parallel(self._endpoint.sim, calls)), strict=True))
 
     def _send_to_primary(

@@ -23,5 +23,7 @@ def query_primary(
 ) -> Generator[Any, Any, dict[int, Any]]:
     """Return the reply or the ``CallError`` of each piece. Raises CallFailed if the primary itself fails."""
     max_ns = extend_for_primary(timeout_ns)
-    reply: PiecesForwarded = yield retry.bounded(endpoint.query(address, request, retry.left_ns(max_ns)), max_ns)
+    reply: PiecesForwarded = yield retry.limit_wait(
+        endpoint.query(address, request, retry.compute_timeout_ns(max_ns)), max_ns
+    )
     return dict(reply.replies)

@@ -68,7 +68,7 @@ class WriteOperations:
         self._writes += 1
         requested_ns = retry.now_ns
         yield from self._master.query(CreateFile(path, self._token), retry)
-        self._acknowledged.created(path, requested_ns)
+        self._acknowledged.on_created(path, requested_ns)
 
     @property
     def _token(self) -> str:
@@ -123,7 +123,7 @@ class WriteOperations:
 
         def issue(data: list[Extents], chunks: Sequence[int]) -> None:
             if not safe:
-                self._acknowledged.created(path, started_ns)
+                self._acknowledged.on_created(path, started_ns)
             for chunk, extents in zip(chunks, data, strict=False):
                 self._issue(chunk, extents)
 
@@ -161,15 +161,15 @@ class WriteOperations:
         excluded: tuple[int, ...] = ()
         while True:
             since_ns = retry.now_ns
-            preferred = replace(request, exclude=self._suspects.avoided(since_ns) or excluded)
+            preferred = replace(request, exclude=self._suspects.list_suspects(since_ns) or excluded)
             target: Leased = yield from self._master.query(preferred, retry, request)
             if not has_failed:
                 if isinstance(request, CreateFileWithChunk):
                     retry.reset_backoff()
-                    self._acknowledged.created(request.path, since_ns)
+                    self._acknowledged.on_created(request.path, since_ns)
                 else:
                     # The previous chunk is sealed.
-                    retry.progressed()
+                    retry.record_progress()
             self._issue(target.chunk, tuple([extent for each in requests for extent in each]))
             outcome = yield from self._push_each(request.path, target, requests, retry)
             if isinstance(outcome, WriteCommitted):
@@ -179,7 +179,7 @@ class WriteOperations:
             retry.progress.measure()
             retry.progress.done_bytes = start_bytes
             failed = tuple(self._path.servers_at(target, outcome.failed))
-            self._suspects.failed(failed, retry.now_ns)
+            self._suspects.suspect(failed, retry.now_ns)
             if not self._config.client.avoid:
                 excluded += failed
             yield from retry.wait(since_ns, outcome.reason)
@@ -218,7 +218,7 @@ class WriteOperations:
             if outcome.full:
                 full = target.chunk
             else:
-                self._suspects.failed(self._path.servers_at(target, outcome.failed), retry.now_ns)
+                self._suspects.suspect(self._path.servers_at(target, outcome.failed), retry.now_ns)
                 yield from retry.wait(since_ns, outcome.reason)
 
     def _plan_renewal(self, path: str, target: Leased) -> LeaseRenewal:
@@ -228,14 +228,14 @@ class WriteOperations:
     def _clear_suspects(self, target: Leased) -> None:
         """Stop avoiding the servers of a committed write. Without a spare server, each new chunk would need a retry."""
         for server in target.servers:
-            self._suspects.answered(server)
+            self._suspects.clear(server)
 
     def forget(self, path: str) -> None:
         """Forget the lease on the last chunk of a file."""
         self._leases.pop(path, None)
 
     def _issue(self, chunk: int, extents: Extents) -> None:
-        self._acknowledged.issued(chunk, extents)
+        self._acknowledged.on_issued(chunk, extents)
         if self._sim.facts.wants(BytesSent):
             self._sim.emit(BytesSent(self._name, chunk, content_of(extents)))
 
@@ -244,7 +244,7 @@ class WriteOperations:
             self._sim.emit(WriteCompleted(self._name, " ".join(f"{chunk}:{end}" for chunk, end in ends), minimum))
 
     def _acknowledge(self, path: str, chunk: int, offset_bytes: int, extents: Extents) -> None:
-        self._acknowledged.acknowledged(path, chunk, extents)
+        self._acknowledged.on_acknowledged(path, chunk, extents)
         if self._sim.facts.wants(BytesAcknowledged):
             self._sim.emit(BytesAcknowledged(self._name, chunk, offset_bytes, content_of(extents)))
 
@@ -255,7 +255,7 @@ class WriteOperations:
         if known is not None and known.until_ns - margin_ns > retry.now_ns:
             return known
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
-        preferred = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
+        preferred = replace(anywhere, exclude=self._suspects.list_suspects(retry.now_ns))
         leased: Leased = yield from self._master.query(preferred, retry, anywhere)
         self._leases[path] = leased
         return leased

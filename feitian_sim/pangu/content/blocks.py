@@ -52,7 +52,7 @@ class Preloaded:
         """The indexes of these blocks within the chunk."""
         return range(self.first, self.first + self.count)
 
-    def unwritten_bytes(self, places: range, written: Placed) -> int:
+    def count_unwritten_bytes(self, places: range, written: Placed) -> int:
         """Return the bytes of preloaded blocks in ``places`` that were not overwritten by a block in ``written``.
 
         All blocks in ``written`` must lie within ``places``.

@@ -40,7 +40,7 @@ class Extent:
     #: 0 for a whole record. If striping has split it over chunks, its first part has the value and here its length.
     record_bytes: int = 0
 
-    def encoded(self) -> bytes:
+    def encode(self) -> bytes:
         """Canonical encoding: fields in order, each terminated, so that no two extents have the same encoding."""
         writer, value = self.writer.encode(), self.value
         fields = b"%b\x1f%d\x1f%d\x1f%d" % (writer, self.sequence, self.offset_bytes, self.length_bytes)
@@ -51,13 +51,13 @@ class Extent:
 
 def checksum(extents: Iterable[Extent]) -> int:
     """CRC-32C (Castagnoli) over the encoding of the extents in order."""
-    return int(google_crc32c.value(b"".join(map(Extent.encoded, extents))))
+    return int(google_crc32c.value(b"".join(map(Extent.encode, extents))))
 
 
-def extended_checksum(crc: int, extents: Iterable[Extent]) -> int:
+def extend_checksum(crc: int, extents: Iterable[Extent]) -> int:
     """Extend the checksum ``crc`` with appended extents; a CRC can be computed incrementally."""
     for extent in extents:
-        crc = google_crc32c.extend(crc, extent.encoded())
+        crc = google_crc32c.extend(crc, extent.encode())
     return crc
 
 
@@ -71,19 +71,19 @@ def dataset_extents(chunk: int, length_bytes: int) -> tuple[Extent, ...]:
     return (Extent(DATASET, chunk, 0, length_bytes),)
 
 
-def unwritten(extents: Sequence[Extent], first: int, until: int) -> tuple[Extent, ...]:
+def lose_write(extents: Sequence[Extent], first: int, until: int) -> tuple[Extent, ...]:
     """Simulate a lost write: return the extents with ``extents[first:until]`` reverted to their old content."""
     holes = tuple(replace(extent, writer=f"{extent.writer}~before", value=b"") for extent in extents[first:until])
     return (*extents[:first], *holes, *extents[until:])
 
 
-def overwritten(extents: Sequence[Extent], hit: int, stray: Extent) -> tuple[Extent, ...]:
+def misdirect_write(extents: Sequence[Extent], hit: int, stray: Extent) -> tuple[Extent, ...]:
     """Simulate a misdirected write: return the extents with index ``hit`` replaced by ``stray``, same length."""
     landed = replace(stray, length_bytes=extents[hit].length_bytes)
     return (*extents[:hit], landed, *extents[hit + 1 :])
 
 
-def rotten(extents: Sequence[Extent], uniform: float) -> tuple[Extent, ...]:
+def flip_bits(extents: Sequence[Extent], uniform: float) -> tuple[Extent, ...]:
     """Return the extents with bits flipped in one, chosen by the random number ``uniform``; () if empty."""
     if not extents:
         return ()

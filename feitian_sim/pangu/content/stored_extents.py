@@ -32,7 +32,7 @@ class StoredExtents(Sequence[Extent]):
         self.length_bytes = ends.pop()
         self._starts = ends
 
-    def added(self, extents: Sequence[Extent], checksums: Sequence[int]) -> StoredExtents:
+    def copy_with_appended(self, extents: Sequence[Extent], checksums: Sequence[int]) -> StoredExtents:
         """Return a new sequence with ``extents`` and their ``checksums`` appended."""
         longer = object.__new__(StoredExtents)
         if self._count == len(self._extents):
@@ -52,7 +52,7 @@ class StoredExtents(Sequence[Extent]):
         longer.length_bytes = length_bytes
         return longer
 
-    def altered(self, extents: Sequence[Extent]) -> StoredExtents:
+    def copy_with_damage(self, extents: Sequence[Extent]) -> StoredExtents:
         """Return a corrupted copy that holds ``extents``, of the same lengths, but keeps the old checksums."""
         assert len(extents) == self._count, f"{len(extents)} extents in place of {self._count}"
         damaged = object.__new__(StoredExtents)

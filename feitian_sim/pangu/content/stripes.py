@@ -23,7 +23,7 @@ _GARBAGE = "garbage"
 _FIELDS = attrgetter("writer", "sequence", "offset_bytes", "length_bytes", "value", "record_bytes")
 
 
-def sealed_part(extents: Sequence[Extent], length_bytes: int) -> Extents:
+def cut_to_sealed_length(extents: Sequence[Extent], length_bytes: int) -> Extents:
     """Return the extents within the chunk's sealed length; a failed write may have left more on a replica."""
     kept = []
     for extent in extents:
@@ -34,48 +34,52 @@ def sealed_part(extents: Sequence[Extent], length_bytes: int) -> Extents:
     return tuple(kept)
 
 
-def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[int, Extents]) -> Extents:
+def compute_parity(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[int, Extents]) -> Extents:
     """Compute the content of a parity chunk from the data chunks that it covers."""
-    covered = {piece: data[piece] for piece in _covered(code, stripe, parity)}
+    covered = {piece: data[piece] for piece in _list_covered(code, stripe, parity)}
     chunk, length_bytes = stripe.chunks[parity], stripe.lengths[parity]
-    if all(extents == _by_rule(stripe, piece) for piece, extents in covered.items()):
+    if all(extents == _build_dataset_piece(stripe, piece) for piece, extents in covered.items()):
         return dataset_extents(chunk, length_bytes)
     fields = [list(map(_FIELDS, extents)) for extents in covered.values()]
     return (Extent(_PARITY, chunk, 0, length_bytes, msgpack.packb(fields)),)
 
 
-def decoded(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int, Sequence[Extent]]) -> Extents:
+def decode_piece(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int, Sequence[Extent]]) -> Extents:
     """Decode fragment ``piece`` from the fragments in ``read``; return garbage if decoding would fail."""
     garbage = (Extent(_GARBAGE, stripe.chunks[piece], 0, stripe.lengths[piece]),)
     unread = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in read)
     if code.reads(piece, unread) is None:
         return garbage
     data = {
-        index: sealed_part(extents, stripe.lengths[index]) for index, extents in read.items() if index < code.data_count
+        index: cut_to_sealed_length(extents, stripe.lengths[index])
+        for index, extents in read.items()
+        if index < code.data_count
     }
     for parity in (index for index in read if index >= code.data_count):
-        inputs = _inputs(code, stripe, parity, read[parity])
+        inputs = _find_inputs(code, stripe, parity, read[parity])
         if inputs is None or any(data.setdefault(index, extents) != extents for index, extents in inputs.items()):
             return garbage
-    return data[piece] if piece < code.data_count else parity_of(code, stripe, piece, data)
+    return data[piece] if piece < code.data_count else compute_parity(code, stripe, piece, data)
 
 
-def _inputs(code: Redundancy, stripe: StripePlace, parity: int, extents: Sequence[Extent]) -> dict[int, Extents] | None:
+def _find_inputs(
+    code: Redundancy, stripe: StripePlace, parity: int, extents: Sequence[Extent]
+) -> dict[int, Extents] | None:
     """Return the data from which a parity chunk was computed; None if ``extents`` are not that parity chunk."""
-    covered = _covered(code, stripe, parity)
+    covered = _list_covered(code, stripe, parity)
     if len(extents) != 1 or extents[0].sequence != stripe.chunks[parity]:
         return None
     if extents[0].writer == DATASET:
-        return {piece: _by_rule(stripe, piece) for piece in covered}
+        return {piece: _build_dataset_piece(stripe, piece) for piece in covered}
     if extents[0].writer != _PARITY:
         return None
     contents = (tuple(Extent(*fields) for fields in packed) for packed in msgpack.unpackb(extents[0].value))
     return dict(zip(covered, contents, strict=True))
 
 
-def _covered(code: Redundancy, stripe: StripePlace, parity: int) -> list[int]:
+def _list_covered(code: Redundancy, stripe: StripePlace, parity: int) -> list[int]:
     return [piece for piece in code.covered(parity) if stripe.chunks[piece] != NONE]
 
 
-def _by_rule(stripe: StripePlace, piece: int) -> Extents:
+def _build_dataset_piece(stripe: StripePlace, piece: int) -> Extents:
     return dataset_extents(stripe.chunks[piece], stripe.lengths[piece])

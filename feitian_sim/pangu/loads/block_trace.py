@@ -92,7 +92,7 @@ class BlockTraceReplay:
             try:
                 file = yield from client.create_blocks(f"{folder}/{next(attempts)}", size_bytes, self.config.block_size)
                 # This compares the replicas of each chunk, which would otherwise delay the chunk's first request.
-                yield from file.written()
+                yield from file.list_written()
                 yield from file.preload(0, size_bytes)
             except SimulatedError as error:
                 self._errors[device] = f" ({error})"

@@ -45,8 +45,8 @@ class BlockedWrites:
         """Return the number of replicated chunks and of stripes that are below the minimum, and that of all."""
         config = self._context.config
         table = self._context.state.chunks
-        live = self._context.locations.live(table.count)
-        is_replicated = table.complete() & ~table.coded & (table.lengths > 0)
+        live = self._context.locations.count_live(table.count)
+        is_replicated = table.are_complete() & ~table.coded & (table.lengths > 0)
         blocked_count = int(np.count_nonzero(is_replicated & (live < config.min_replicas)))
         total_count = int(np.count_nonzero(is_replicated))
         if (stripes := table.stripes) is not None:

@@ -169,7 +169,7 @@ class ChunkRequests:
             return True
         if chunk in self._grants or now_ns < self._alone_ns:
             return True
-        if self._context.leases.current(chunk, now_ns - self._last_turn_ns) is None:
+        if self._context.leases.get_current(chunk, now_ns - self._last_turn_ns) is None:
             return False
         self._deferred[chunk] = None
         return True
@@ -200,7 +200,7 @@ class ChunkRequests:
         if grant is not None:
             grant.tickets.append((ticket, request))
             return []
-        lease = self._context.leases.current(chunk, now_ns)
+        lease = self._context.leases.get_current(chunk, now_ns)
         servers = self._context.list_replicas(chunk)
         # A chunk on a server that is being drained, or that waits for a move, is sealed, so that its replicas can leave.
         leaving = chunk in self._deferred or not self._context.view.accepting[list(servers)].all()
@@ -225,7 +225,7 @@ class ChunkRequests:
     def _renew(self, ticket: int, request: LeaseLast, now_ns: int) -> list[Effect]:
         """Extend the lease of a write in progress. Raises :class:`NamespaceError` if it has ended or is ending."""
         chunk = request.renew
-        lease = self._context.leases.current(chunk, now_ns)
+        lease = self._context.leases.get_current(chunk, now_ns)
         is_open = chunk == self.open_chunk(request.path) and chunk not in self._grants
         if lease is None or not is_open or set(lease.servers) != set(self._context.locations.servers(chunk)):
             raise NamespaceError(f"the lease on chunk {chunk} cannot be renewed")
@@ -245,7 +245,7 @@ class ChunkRequests:
         chunk = self.open_chunk(request.path)
         if chunk is None:
             return None
-        lease = self._context.leases.current(chunk, now_ns)
+        lease = self._context.leases.get_current(chunk, now_ns)
         grant = self._grants.get(chunk)
         if grant is not None and grant.reason != "new" and chunk in self._context.state.chunks.direct:
             grant.tickets.append((ticket, request))
@@ -271,7 +271,7 @@ class ChunkRequests:
             return self._finish(request.finished, request.length_bytes, request.failed, now_ns)
         return self._context.log(ChunkAbandoned(request.path, request.finished))
 
-    def next_due_ns(self, now_ns: int) -> int | None:
+    def find_next_due_ns(self, now_ns: int) -> int | None:
         """Return the next time at which a version change times out or an open chunk is due for repair."""
         if not self._due_ns and not self._to_seal and not self._to_complete:
             return None
@@ -324,12 +324,12 @@ class ChunkRequests:
         self._end_lease(chunk, now_ns)
         effects = self._log_sealed(chunk, length_bytes)
         holders = self._context.locations.servers(chunk)
-        effects.append(Emit(ChunkClosed(chunk, length_bytes, self._names(holders))))
+        effects.append(Emit(ChunkClosed(chunk, length_bytes, self._join_names(holders))))
         if is_direct and not holders and not self._context.settled:
             # The log's writer reached a new master before the servers did; the master checks the chunk once it is
             # settled.
             return effects
-        return effects + self._replicas.sealed(chunk, now_ns)
+        return effects + self._replicas.on_chunk_sealed(chunk, now_ns)
 
     def _log_sealed(self, chunk: int, length_bytes: int) -> list[Effect]:
         self._tried.pop(chunk, None)
@@ -351,12 +351,12 @@ class ChunkRequests:
 
     # Rounds of NewVersion
 
-    def answered(self, server: int, requested: NewVersion, reply: object, now_ns: int) -> list[Effect]:
+    def on_reply(self, server: int, requested: NewVersion, reply: object, now_ns: int) -> list[Effect]:
         """Handle a replica's reply; ``reply`` is None if there was none."""
         if reply is None:
-            self._suspects.failed((server,), now_ns)
+            self._suspects.suspect((server,), now_ns)
         else:
-            self._suspects.answered(server)
+            self._suspects.clear(server)
         grant = self._grants.get(requested.chunk)
         if grant is None or grant.version != requested.version or server not in grant.waiting:
             return []
@@ -375,7 +375,7 @@ class ChunkRequests:
     def _advance(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
         """Finish a version change once all servers have answered, or enough have and the deadline has passed."""
         if grant.waiting:
-            if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._acknowledged_bytes(chunk, grant) is None:
+            if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._bound_acknowledged_bytes(chunk, grant) is None:
                 return []
             grant.in_doubt = True
         self._end_round(chunk)
@@ -391,17 +391,17 @@ class ChunkRequests:
         self._due_ns.pop(chunk, None)
         self._context.making.pop(chunk, None)
 
-    def _acknowledged_bytes(self, chunk: int, grant: Grant) -> int | None:
+    def _bound_acknowledged_bytes(self, chunk: int, grant: Grant) -> int | None:
         """Return a length that covers all acknowledged bytes, based on the replicas that accepted the version.
 
         Return None if too few replicas accepted the version to determine the length.
         """
-        surely = self._needed(chunk) - (self._context.replicas - len(grant.taken))
-        if self._needed(chunk) == 1 and grant.taken:
+        surely = self._count_needed_replicas(chunk) - (self._context.replicas - len(grant.taken))
+        if self._count_needed_replicas(chunk) == 1 and grant.taken:
             return max(grant.taken.values())
         return sorted(grant.taken.values(), reverse=True)[surely - 1] if surely > 0 else None
 
-    def _needed(self, chunk: int) -> int:
+    def _count_needed_replicas(self, chunk: int) -> int:
         """Return the number of replicas that must store a write before it is acknowledged."""
         replicas = self._context.replicas
         is_direct = chunk in self._context.state.chunks.direct
@@ -448,7 +448,7 @@ class ChunkRequests:
             failed = Failed(f"no replica of chunk {chunk} answers", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
         if grant.reason == "raise" and took == grant.servers and not grant.was_ahead:
-            return self._lease_raised(chunk, grant, now_ns)
+            return self._lease_new_version(chunk, grant, now_ns)
         return self._seal_and_continue(chunk, grant, took, now_ns)
 
     def _was_never_written(self, chunk: int, grant: Grant, now_ns: int) -> bool:
@@ -495,10 +495,12 @@ class ChunkRequests:
         """
         context = self._context
         away = context.view.count - context.state.roster.out_count - len(context.registered)
-        fewest = self._needed(chunk) if chunk in context.state.chunks.direct else context.config.min_replicas
+        fewest = (
+            self._count_needed_replicas(chunk) if chunk in context.state.chunks.direct else context.config.min_replicas
+        )
         return context.settled and away < fewest and now_ns >= self._alone_ns
 
-    def _lease_raised(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
+    def _lease_new_version(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
         """Log the version that all replicas have accepted, and only then grant a lease under that version."""
         logged = self._context.log(VersionRaised(chunk, grant.version))
         self._context.locations.touch(chunk, now_ns)
@@ -517,7 +519,7 @@ class ChunkRequests:
         return logged + sends
 
     def _seal_and_continue(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
-        length_bytes = self._acknowledged_bytes(chunk, grant)
+        length_bytes = self._bound_acknowledged_bytes(chunk, grant)
         if length_bytes is None:
             if grant.in_doubt or not self._context.all_registered:
                 failed = Failed(f"too few replicas of chunk {chunk} answer to know its length", final=False)
@@ -538,8 +540,8 @@ class ChunkRequests:
         if length_bytes and len(grant.taken) < min(2, config.replicas if is_direct else config.min_replicas):
             return self._copy_first(chunk, grant, now_ns)
         effects = self._log_sealed(chunk, length_bytes)
-        effects.append(Emit(ChunkClosed(chunk, length_bytes, self._names(took))))
-        effects += self._replicas.sealed(chunk, now_ns)
+        effects.append(Emit(ChunkClosed(chunk, length_bytes, self._join_names(took))))
+        effects += self._replicas.on_chunk_sealed(chunk, now_ns)
         return effects + self._handle_all_again(grant, now_ns)
 
     def _copy_first(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
@@ -554,17 +556,17 @@ class ChunkRequests:
         request = grant.tickets[0][1]
         is_whole = isinstance(request, AddChunk)
         if isinstance(request, LeaseLast) and request.renew >= 0:
-            before = self._context.leases.current(chunk, grant.until_ns - self._context.config.lease)
+            before = self._context.leases.get_current(chunk, grant.until_ns - self._context.config.lease)
             is_whole = before is not None and before.whole
         lease = Lease(grant.version, grant.servers, grant.until_ns, is_whole)
         self._context.leases.grant(chunk, lease)
         leased = Leased(chunk, lease.version, lease.servers, lease.until_ns)
         granted = LeaseGranted(
-            self._context.incarnation, chunk, lease.version, self._names(lease.servers), lease.until_ns
+            self._context.incarnation, chunk, lease.version, self._join_names(lease.servers), lease.until_ns
         )
         return [Emit(granted), *(Reply(ticket, leased) for ticket, _ in grant.tickets)]
 
-    def _names(self, servers: tuple[int, ...]) -> str:
+    def _join_names(self, servers: tuple[int, ...]) -> str:
         return " ".join(map(self._context.view.names.__getitem__, servers))
 
     def place(self, ticket: int, request: AddChunk | LeaseLast | ExtendLog, now_ns: int) -> list[Effect]:
@@ -670,7 +672,7 @@ class ChunkRequests:
 
     def list_suspects(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that did not answer the master's last call, within ``pangu.client.avoid``."""
-        return self._suspects.avoided(now_ns)
+        return self._suspects.list_suspects(now_ns)
 
     def list_silent(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that writes avoid before they are declared dead.

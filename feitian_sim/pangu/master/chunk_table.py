@@ -101,7 +101,7 @@ class ChunkTable:
         """Whether a chunk is a fragment of an erasure-coded stripe."""
         return self.stripes is not None and chunk < self.count and bool(self._coded[chunk])
 
-    def wanted(self, replicas: int, chunks: slice | Ints = slice(None)) -> Counts | int:
+    def count_wanted(self, replicas: int, chunks: slice | Ints = slice(None)) -> Counts | int:
         """Return the target number of copies of each chunk: 1 if it is erasure-coded, else ``replicas``."""
         return replicas if self.stripes is None else np.where(self.coded[chunks], np.int8(1), np.int8(replicas))
 
@@ -210,11 +210,11 @@ class ChunkTable:
         """Whether a chunk must be fully replicated: it is sealed, was assigned servers, and is still needed."""
         return bool(self._present[chunk] and self._sealed[chunk]) and chunk not in self._unplaced
 
-    def complete(self, chunks: slice | Ints = slice(None)) -> npt.NDArray[np.bool_]:
+    def are_complete(self, chunks: slice | Ints = slice(None)) -> npt.NDArray[np.bool_]:
         """:meth:`is_complete` for each of these chunks."""
-        return self.present[chunks] & self.placed(chunks)
+        return self.present[chunks] & self.were_placed(chunks)
 
-    def placed(self, chunks: slice | Ints) -> npt.NDArray[np.bool_]:
+    def were_placed(self, chunks: slice | Ints) -> npt.NDArray[np.bool_]:
         """Whether each of these chunks is sealed and was given replicas, even if it has been removed since."""
         if not self._unplaced:
             return self.sealed[chunks]
@@ -269,12 +269,12 @@ class Locations:
             self._live = grown(self._live, rows)
             self._absent = grown(self._absent, rows)
 
-    def live(self, count: int) -> Counts:
+    def count_live(self, count: int) -> Counts:
         """Return the number of known good replicas for each of the first ``count`` chunks."""
         self.cover(count)
         return self._live[:count]
 
-    def absent(self, count: int) -> Counts:
+    def count_absent(self, count: int) -> Counts:
         """Return the number of replicas on unresponsive servers for each of the first ``count`` chunks."""
         self.cover(count)
         return self._absent[:count]
@@ -285,7 +285,7 @@ class Locations:
         self._touched_ns[chunk] = now_ns
         self._touched_ns.move_to_end(chunk)
 
-    def untouched_since(self, chunks: Ints, time_ns: int) -> npt.NDArray[np.bool_]:
+    def are_untouched_since(self, chunks: Ints, time_ns: int) -> npt.NDArray[np.bool_]:
         """Mask of the chunks with no :meth:`touch` after ``time_ns``, which must not decrease between calls."""
         touched = self._touched_ns
         while touched and touched[oldest := next(iter(touched))] <= time_ns:
@@ -300,12 +300,12 @@ class Locations:
         """Return the servers with a good replica, in slot order; a new replica takes the first free slot."""
         if chunk >= len(self._live):
             return ()
-        return _without_gaps(self._servers[chunk].tolist())
+        return _drop_gaps(self._servers[chunk].tolist())
 
     def servers_of(self, chunks: Sequence[int]) -> list[tuple[int, ...]]:
         """As :meth:`servers`, for each of ``chunks``."""
         self.cover(max(chunks, default=-1) + 1)
-        return list(map(_without_gaps, self._servers[chunks].tolist()))
+        return list(map(_drop_gaps, self._servers[chunks].tolist()))
 
     def add(self, chunk: int, server: int) -> bool:
         """Record a replica on ``server``; return False if the chunk has no free replica slot."""
@@ -384,7 +384,7 @@ class Locations:
         rows: npt.NDArray[np.signedinteger] = self._servers[chunks]
         return rows
 
-    def held_by(self, server: int) -> Ints:
+    def list_chunks_on(self, server: int) -> Ints:
         """Return the chunks with a good replica on ``server``, in ascending order.
 
         This scans all chunks, unless the server holds no replica.
@@ -395,7 +395,7 @@ class Locations:
         found: Ints = np.flatnonzero(self._servers.ravel() == server) // self._servers.shape[1]
         return found
 
-    def grouped(self, wanted: npt.NDArray[np.bool_], server_count: int) -> list[Ints]:
+    def group_by_server(self, wanted: npt.NDArray[np.bool_], server_count: int) -> list[Ints]:
         """Group the chunks in the mask ``wanted`` by server, in one pass; each group is in ascending order."""
         chunks = np.flatnonzero(wanted)
         rows = self.rows(chunks)
@@ -412,7 +412,7 @@ class Locations:
             found |= place == server
         return found
 
-    def crowded(self, chunks: Ints, domains: Sequence[npt.NDArray[np.int32]]) -> Ints:
+    def find_crowded(self, chunks: Ints, domains: Sequence[npt.NDArray[np.int32]]) -> Ints:
         """Return the ``chunks`` that have two known replicas in the same failure domain, such as a rack.
 
         Each array in ``domains`` maps a server to its domain.
@@ -457,5 +457,5 @@ class Locations:
         self._absent[chunks] += change
 
 
-def _without_gaps(row: list[int]) -> tuple[int, ...]:
+def _drop_gaps(row: list[int]) -> tuple[int, ...]:
     return tuple([server for server in row if server != _NOWHERE] if _NOWHERE in row else row)

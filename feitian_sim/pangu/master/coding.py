@@ -76,17 +76,17 @@ class Coder:
         """Next time at which a chunk becomes due for erasure coding; None if none is waiting."""
         return min((queue[0][0] for queue in (self._delayed, self._put_off) if queue), default=None)
 
-    def open_since(self) -> Iterator[int]:
+    def list_open_since(self) -> Iterator[int]:
         """For each stripe that could be encoded but is not yet, yield when its last chunk became immutable."""
         table = self._context.state.chunks
         by_length: dict[int, list[int]] = {}
         for chunk, since_ns in self._since_ns.items():
             if table.knows(chunk):
-                by_length.setdefault(self._length_class(chunk), []).append(since_ns)
+                by_length.setdefault(self._classify_length(chunk), []).append(since_ns)
         for times in by_length.values():
             yield from times[self._code.data_count - 1 :: self._code.data_count]
 
-    def coming_to(self, server: int) -> list[int]:
+    def list_incoming(self, server: int) -> list[int]:
         """Return the chunks that running encoding attempts will store on ``server``."""
         commands = [attempt.order for attempt in self._running.values() if server in attempt.order.targets]
         return [chunk for order in commands for chunk in order.chunks_for(server)]
@@ -111,7 +111,7 @@ class Coder:
         for waiting in (self._put_off, self._delayed):
             while waiting and waiting[0][0] <= now_ns:
                 chunk = waiting.popleft()[1]
-                self._due.setdefault(self._length_class(chunk), deque()).append(chunk)
+                self._due.setdefault(self._classify_length(chunk), deque()).append(chunk)
         effects: list[Effect] = []
         if self._context.repair.slots.running:
             return effects
@@ -120,7 +120,7 @@ class Coder:
                 effects += self._start(self._take(due, now_ns), now_ns)
         return effects
 
-    def _length_class(self, chunk: int) -> int:
+    def _classify_length(self, chunk: int) -> int:
         return (int(self._context.state.chunks.lengths[chunk]) - 1).bit_length()
 
     def _is_replicated(self, chunk: int) -> bool:
@@ -156,7 +156,7 @@ class Coder:
             return []
         context, table, code = self._context, self._context.state.chunks, self._code
         lengths: list[int] = table.lengths[data].tolist()
-        avoided = self._suspects.avoided(now_ns)
+        avoided = self._suspects.list_suspects(now_ns)
         try:
             servers = chosen(
                 context.stripe_policy, context.view, code.width, self._stream, exclude=avoided, size_bytes=max(lengths)
@@ -165,7 +165,7 @@ class Coder:
             self._try_later(data, now_ns)
             return [Emit(CodingFailed(data[0], "", str(error)))]
         holders = context.locations.servers_of(data)
-        targets = _assigned(servers, holders)
+        targets = _assign_servers(servers, holders)
         sources = [
             target
             if target in held
@@ -193,17 +193,17 @@ class Coder:
         context.locations.cover(parities.stop)
         return context.log(ChunksReserved(parities.stop), send)
 
-    def ended(self, order: EncodeStripe, reply: object, now_ns: int) -> list[Effect]:
+    def on_reply(self, order: EncodeStripe, reply: object, now_ns: int) -> list[Effect]:
         """Handle the encoder's reply; ``reply`` is None if there was none."""
         context, stripe = self._context, order.stripe
         attempt = self._running.pop(stripe.chunks[self._code.data_count])
         data = list(stripe.chunks[: self._code.data_count])
-        reason = self._rejection_reason(attempt, data, reply)
+        reason = self._explain_rejection(attempt, data, reply)
         if not reason:
             return self._make_stripe(attempt, data, now_ns)
         if not isinstance(reply, StripeEncoded):
             at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
-            self._suspects.failed(at_fault or (attempt.encoder,), now_ns)
+            self._suspects.suspect(at_fault or (attempt.encoder,), now_ns)
         effects: list[Effect] = [Emit(CodingFailed(data[0], context.view.names[attempt.encoder], reason))]
         for chunk, target in zip(stripe.chunks, order.targets, strict=True):
             if target in context.locations.servers(chunk):
@@ -216,7 +216,7 @@ class Coder:
         self._try_later(data, now_ns)
         return effects
 
-    def _rejection_reason(self, attempt: _Attempt, data: list[int], reply: object) -> str:
+    def _explain_rejection(self, attempt: _Attempt, data: list[int], reply: object) -> str:
         """Return why the encoded stripe cannot be committed to the master's log; empty if it can."""
         if not isinstance(reply, StripeEncoded):
             return reply.reason if isinstance(reply, CloneFailed) else "no answer"
@@ -229,7 +229,7 @@ class Coder:
     def _make_stripe(self, attempt: _Attempt, data: list[int], now_ns: int) -> list[Effect]:
         context, stripe, targets = self._context, attempt.order.stripe, attempt.order.targets
         number = self._table.count
-        context.missing_balance -= context.missing_replicas(np.array(data, dtype=np.int64))
+        context.missing_balance -= context.sum_missing_replicas(np.array(data, dtype=np.int64))
         effects = context.log(StripeAdded(stripe.chunks, targets))
         written_bytes = 0
         for chunk, length_bytes, source, target in zip(
@@ -244,7 +244,7 @@ class Coder:
         return [*effects, Emit(StripeCoded(number, encoder, data_bytes, written_bytes, sealed_ns, attempt.started_ns))]
 
 
-def _assigned(servers: tuple[int, ...], holders: list[tuple[int, ...]]) -> tuple[int, ...]:
+def _assign_servers(servers: tuple[int, ...], holders: list[tuple[int, ...]]) -> tuple[int, ...]:
     """Assign ``servers`` to the fragments of a stripe, preferring a server that already holds the chunk.
 
     ``holders`` lists the current servers of each data chunk. The result is in fragment order.

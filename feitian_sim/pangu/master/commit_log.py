@@ -32,27 +32,27 @@ class CommitLog:
         if self._ended:
             return
         self._logged += 1
-        self._log.propose(records, sum(map(size_bytes, records)), self._was_chosen, self._lost)
+        self._log.propose(records, sum(map(size_bytes, records)), self._on_chosen, self._on_proposal_lost)
 
     def when_durable(self, say: Callable[[], object]) -> None:
         """Call ``say()`` once all records logged so far are committed and this master is known to be leader."""
         if self._chosen < self._logged:
             self._held.append((self._logged, say))
         elif not self._ended:
-            self._log.read(say, self._lost)
+            self._log.read(say, self._on_proposal_lost)
 
     def end(self) -> None:
         """End the term and discard the callbacks that are waiting for a commit."""
         self._ended = True
         self._held.clear()
 
-    def _was_chosen(self, _: object) -> None:
+    def _on_chosen(self, _: object) -> None:
         self._chosen += 1
         while self._held and self._held[0][0] <= self._chosen:
             _, say = self._held.popleft()
             say()
 
-    def _lost(self, _: str) -> None:
+    def _on_proposal_lost(self, _: str) -> None:
         if not self._ended:
             self.end()
             self._on_lost()

@@ -105,19 +105,21 @@ class MasterContext:
         """The target number of replicas of a chunk that is not erasure-coded."""
         return self.config.replicas
 
-    def wanted(self, chunk: int) -> int:
+    def count_wanted(self, chunk: int) -> int:
         """Return the target number of copies of a chunk: 1 if it is erasure-coded, else the replica count."""
         return 1 if self.state.chunks.is_coded(chunk) else self.config.replicas
 
-    def missing(self, chunks: slice | Ints = slice(None)) -> Counts:
+    def count_missing(self, chunks: slice | Ints = slice(None)) -> Counts:
         """Return the number of missing copies of each of ``chunks``; negative for a chunk with surplus copies."""
         table = self.state.chunks
-        missing: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
+        missing: Counts = (
+            table.count_wanted(self.config.replicas, chunks) - self.locations.count_live(table.count)[chunks]
+        )
         return missing
 
-    def missing_replicas(self, chunks: slice | Ints = slice(None)) -> int:
+    def sum_missing_replicas(self, chunks: slice | Ints = slice(None)) -> int:
         """Return the total number of missing replicas of ``chunks``, counting only sealed chunks still in use."""
-        return int(self.missing(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
+        return int(self.count_missing(chunks).clip(min=0)[self.state.chunks.are_complete(chunks)].sum())
 
     def count_allocated(self, servers: Sequence[int], length_bytes: int) -> None:
         """Add a new replica to the use of each server, until its next heartbeat reports the space that it has reserved.
@@ -186,19 +188,19 @@ class MasterContext:
             return tuple(self.dataset_servers[chunk].tolist())
         return table.first_servers.get(chunk, ())
 
-    def group(self, chunk: int) -> tuple[int, ...]:
+    def list_holders(self, chunk: int) -> tuple[int, ...]:
         """Return the servers that hold the chunk or, if it is erasure-coded, any fragment of its stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
             return self.stripes.servers(chunk)
         return self.locations.servers(chunk)
 
-    def members(self, chunk: int) -> list[int]:
+    def list_members(self, chunk: int) -> list[int]:
         """Return the chunks of the chunk's stripe; for a replicated chunk, only itself."""
         return self.stripes.members(chunk) if self.stripes is not None and self.state.chunks.is_coded(chunk) else [chunk]
 
     def is_copied(self, chunk: int) -> bool:
         """Whether the chunk is being repaired or moved; under a spread rule, whether any piece of its stripe is."""
-        members = [chunk] if self.policy_of(chunk).rule is None else self.members(chunk)
+        members = [chunk] if self.get_policy(chunk).rule is None else self.list_members(chunk)
         return any(member in self.repair.slots.running or self.is_moving(member) for member in members)
 
     @property
@@ -232,10 +234,10 @@ class MasterContext:
         These servers may count as alive for long. A copy to one of them would fail, and delay the repair. A backfill has
         no choice of its target.
         """
-        if servers and not self.policy_of(chunk).backfills:
+        if servers and not self.get_policy(chunk).backfills:
             self.repair.failures.avoid(chunk, servers)
 
-    def policy_of(self, chunk: int) -> PlacementPolicy:
+    def get_policy(self, chunk: int) -> PlacementPolicy:
         """Return the placement policy for the chunk (:meth:`.ChunkView.get_policy`)."""
         return self.repair.chunks.get_policy(chunk)
 
@@ -253,7 +255,9 @@ class MasterContext:
         effects: list[Effect] = [Log(record, then)]
         if removed and self.missing_balance:
             chunks = np.array(removed, dtype=np.int64)
-            self.missing_balance -= int(self.missing(chunks).clip(min=0)[self.state.chunks.placed(chunks)].sum())
+            self.missing_balance -= int(
+                self.count_missing(chunks).clip(min=0)[self.state.chunks.were_placed(chunks)].sum()
+            )
         for chunk in removed:
             self.leases.end(chunk)
             servers = self.locations.forget(chunk)
@@ -279,7 +283,7 @@ class MasterContext:
         can_change = table.knows(chunk) and (chunk in table.blocks or not table.sealed[chunk])
         return table.version(chunk) if can_change else FINAL_VERSION
 
-    def clone_without_use(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
+    def discard_clone(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
         """Clean up after a clone that produced no usable replica; ``reply`` is None if there was no answer.
 
         If the copy was made anyway, it is dropped. If there was no answer, the copy may exist and is recorded as an

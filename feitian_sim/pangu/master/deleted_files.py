@@ -15,7 +15,7 @@ DELETED_DIRECTORY = "/.deleted/"
 _TIME_DIGITS = 20
 
 
-def hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
+def choose_hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
     """Return an unused hidden path under which to keep a file that is deleted at ``now_ns``."""
     while True:
         hidden = f"{DELETED_DIRECTORY}{now_ns:0{_TIME_DIGITS}d}{quote(path, safe='')}"
@@ -24,13 +24,13 @@ def hidden_path(tree: Namespace, path: str, now_ns: int) -> str:
         now_ns += 1
 
 
-def latest(tree: Namespace, path: str) -> str | None:
+def find_latest(tree: Namespace, path: str) -> str | None:
     """Return the hidden path of the most recently deleted file at ``path``, or None if none is retained."""
     names = [name for name in tree.names_in_order(DELETED_DIRECTORY) if unquote(name[_TIME_DIGITS:]) == path]
     return DELETED_DIRECTORY + max(names) if names else None
 
 
-def oldest(tree: Namespace) -> tuple[str, int] | None:
+def find_oldest(tree: Namespace) -> tuple[str, int] | None:
     """Return the hidden path and deletion time of the oldest deleted file, or None if there is none."""
     # Files come into the directory in the order of their deletion.
     name = next(iter(tree.names_in_order(DELETED_DIRECTORY)), None)

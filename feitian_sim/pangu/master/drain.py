@@ -19,7 +19,7 @@ import numpy as np
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.legal_targets import best_targets, without
+from feitian_sim.pangu.master.legal_targets import find_best_targets, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen, explain_full, possible_targets
 from feitian_sim.pangu.rebalance import Move, keeps_rule
@@ -98,7 +98,7 @@ class Drains:
         sending the drop command.
         """
         roster, locations = self._context.state.roster, self._context.locations
-        leaving = roster.leaving() + [server for server in roster.drained() if locations.count_on(server)]
+        leaving = roster.list_leaving() + [server for server in roster.list_drained() if locations.count_on(server)]
         self._drains = {server: self._drains.get(server) or Drain(server) for server in leaving}
         return list(self._drains.values())
 
@@ -107,13 +107,13 @@ class Drains:
         """Whether a server is being drained."""
         return bool(self._drains)
 
-    def next_ns(self) -> int | None:
+    def find_next_check_ns(self) -> int | None:
         """Return the time by which a drain must next be checked, or None if no drain is in progress."""
         return min((drain.next_ns for drain in self._drains.values()), default=None)
 
     def start_round(self, drain: Drain, now_ns: int) -> None:
         """Start a pass over all of the server's replicas, or only the deferred ones if nothing has changed."""
-        conditions = self._conditions(drain)
+        conditions = self._observe_conditions(drain)
         # The place of a piece also depends on the other pieces of its stripe.
         if drain.conditions is None or self._context.stripes is not None or not conditions.same_as(drain.conditions):
             drain.round = deque(conditions.chunks.tolist())
@@ -125,15 +125,15 @@ class Drains:
         drain.progress = False
         drain.next_ns = now_ns + self._retry_ns
 
-    def _conditions(self, drain: Drain) -> Conditions:
+    def _observe_conditions(self, drain: Drain) -> Conditions:
         locations, view = self._context.locations, self._context.view
         chunks = drain.conditions.chunks if drain.conditions is not None else None
         if chunks is None or not locations.holds_just(drain.server, chunks):
-            chunks = locations.held_by(drain.server)
+            chunks = locations.list_chunks_on(drain.server)
         free_bytes = np.minimum(view.measure_copy_room(), self._context.config.chunk_size)
         return Conditions(chunks, locations.rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
 
-    def move_failed(self, server: int, chunk: int, now_ns: int) -> None:
+    def on_move_failed(self, server: int, chunk: int, now_ns: int) -> None:
         """Delay the drain's next pass after a failed move off ``server``, so the move is not retried at once."""
         drain = self._drains.get(server)
         if drain is not None:
@@ -184,33 +184,33 @@ class Drains:
         """Plan the move of ``chunk``; return the move and the server to copy from, or the reason it cannot move."""
         context = self._context
         holders = context.locations.servers(chunk)
-        if len(holders) < context.wanted(chunk) or context.is_copied(chunk):
+        if len(holders) < context.count_wanted(chunk) or context.is_copied(chunk):
             return _LATER  # missing replicas are repaired first, and the pieces of a stripe move one at a time
         if self._is_being_written(chunk, now_ns):
             return _LATER
         if (block := context.repair.find_block(chunk, leaving=drain.server)) is not Block.NONE:
-            return block.explain(context.policy_of(chunk).rule)
+            return block.explain(context.get_policy(chunk).rule)
         choose_reader = partial(self._moves.reader, "drain", holders, chunk + now_ns // self._retry_ns)
         if choose_reader() is None:
             return _BUSY
         busy = np.flatnonzero(self._moves.find_busy_targets("drain")).tolist()
-        holders = context.group(chunk)
-        target = self._target(drain.server, chunk, holders, busy)
+        holders = context.list_holders(chunk)
+        target = self._choose_target(drain.server, chunk, holders, busy)
         if target is None:
-            if self._target(drain.server, chunk, holders, []) is not None:
+            if self._choose_target(drain.server, chunk, holders, []) is not None:
                 return _BUSY
-            return self._explain_full(drain.server, chunk) or self._no_target(chunk)
+            return self._explain_full(drain.server, chunk) or self._explain_no_target(chunk)
         reader = choose_reader(target)
         assert reader is not None
         return Move(chunk, drain.server, target, int(context.state.chunks.lengths[chunk])), reader
 
-    def _target(self, leaving: int, chunk: int, holders: tuple[int, ...], busy: list[int]) -> int | None:
+    def _choose_target(self, leaving: int, chunk: int, holders: tuple[int, ...], busy: list[int]) -> int | None:
         context = self._context
-        rest, policy = [server for server in dict.fromkeys(holders) if server != leaving], context.policy_of(chunk)
+        rest, policy = [server for server in dict.fromkeys(holders) if server != leaving], context.get_policy(chunk)
         size_bytes = int(context.state.chunks.lengths[chunk])
         if (rule := policy.rule) is not None:
             rest = list(without(holders, leaving))
-            best = best_targets(rule, context.view, rest, size_bytes, (leaving,))
+            best = find_best_targets(rule, context.view, rest, size_bytes, (leaving,))
         else:
             best = context.view.find_copy_targets(holders, size_bytes)
         restricted = policy.restrict_targets(context.view, rest, best)
@@ -236,15 +236,15 @@ class Drains:
 
     def _explain_full(self, leaving: int, chunk: int) -> str:
         context = self._context
-        targets = possible_targets(context.policy_of(chunk), context.view, context.group(chunk), leaving)
+        targets = possible_targets(context.get_policy(chunk), context.view, context.list_holders(chunk), leaving)
         return explain_full(context.view, targets, int(context.state.chunks.lengths[chunk]))
 
-    def _no_target(self, chunk: int) -> str:
+    def _explain_no_target(self, chunk: int) -> str:
         view = self._context.view
         open_to_all = np.flatnonzero(view.alive & view.accepting)
         racks = len(np.unique(view.rack[open_to_all]))
         return (
             f"no server can take the replica under placement {self._context.config.placement}: "
             f"{counted(len(open_to_all), 'server')} in {counted(racks, 'rack')} accept replicas, "
-            f"and the chunk has {len(self._context.group(chunk))}"
+            f"and the chunk has {len(self._context.list_holders(chunk))}"
         )

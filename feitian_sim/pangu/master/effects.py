@@ -25,7 +25,7 @@ class Reply:
 class Send:
     """Call a chunk server after a delay of ``hold_ns``.
 
-    The reply is passed to ``Master.answered``, or None if the server does not answer.
+    The reply is passed to ``Master.on_reply``, or None if the server does not answer.
     """
 
     server: int

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.deleted_files import DELETED_DIRECTORY, hidden_path, latest, oldest
+from feitian_sim.pangu.master.deleted_files import DELETED_DIRECTORY, choose_hidden_path, find_latest, find_oldest
 from feitian_sim.pangu.master.effects import Effect, Reply
 from feitian_sim.pangu.master.file_leases import FileLeases
 from feitian_sim.pangu.master.hot_chunks import HotChunks
@@ -56,9 +56,9 @@ class FileRequests:
 
     def create(self, ticket: int, request: CreateFile) -> list[Effect]:
         """Create a file."""
-        return [*self.made(request.path, request.token), Reply(ticket, Done())]
+        return [*self.create_once(request.path, request.token), Reply(ticket, Done())]
 
-    def made(self, path: str, token: str, kind: FileKind = "") -> list[Effect]:
+    def create_once(self, path: str, token: str, kind: FileKind = "") -> list[Effect]:
         """Create a file, unless the request with this token was already applied.
 
         A retry does not re-create the file even if it has been deleted since the first attempt.
@@ -94,14 +94,14 @@ class FileRequests:
         else:
             tree.chunks(request.path)
             if self._context.config.reclaim_after and not request.path.startswith(DELETED_DIRECTORY):
-                return self._move(ticket, request, hidden_path(tree, request.path, now_ns), now_ns)
+                return self._move(ticket, request, choose_hidden_path(tree, request.path, now_ns), now_ns)
         return self._context.log(Deleted(request.path, request.token), Reply(ticket, Done()))
 
     def undelete(self, ticket: int, request: UndeleteFile) -> list[Effect]:
         """Restore the most recently deleted file at a path; a retry has no further effect."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
-        hidden = latest(self._context.state.namespace, request.path)
+        hidden = find_latest(self._context.state.namespace, request.path)
         if hidden is None:
             raise NamespaceError(f"there is no deleted file {request.path}", "no-node")
         self._check_free(request.path)
@@ -110,13 +110,13 @@ class FileRequests:
     @property
     def next_due_ns(self) -> int | None:
         """The next time at which a deleted file's chunks are reclaimed; None if there is no deleted file."""
-        found = oldest(self._context.state.namespace)
+        found = find_oldest(self._context.state.namespace)
         return None if found is None else found[1] + self._context.config.reclaim_after
 
     def reclaim(self, now_ns: int) -> list[Effect]:
         """Remove the deleted files whose retention time has expired."""
         effects: list[Effect] = []
-        while (found := oldest(self._context.state.namespace)) is not None:
+        while (found := find_oldest(self._context.state.namespace)) is not None:
             if found[1] + self._context.config.reclaim_after > now_ns:
                 break
             effects += self._context.log(Deleted(found[0]))
@@ -272,11 +272,11 @@ class FileRequests:
             ]
         )
         if self._context.stripes is not None:
-            places = self._with_stripes(places, self._context.stripes)
+            places = self._attach_stripes(places, self._context.stripes)
         has_blocks = self._context.state.namespace.kind(request.path) == "random access"
         return [Reply(ticket, Located(sum(lengths), len(chunks), places, has_blocks))]
 
-    def _with_stripes(self, places: tuple[ChunkPlace, ...], stripes: StripeLocations) -> tuple[ChunkPlace, ...]:
+    def _attach_stripes(self, places: tuple[ChunkPlace, ...], stripes: StripeLocations) -> tuple[ChunkPlace, ...]:
         is_coded = self._context.state.chunks.is_coded
         numbers = {place.chunk: stripes.table.place_of(place.chunk)[0] for place in places if is_coded(place.chunk)}
         located = {number: stripes.place(number) for number in dict.fromkeys(numbers.values())}

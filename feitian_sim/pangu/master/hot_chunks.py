@@ -17,7 +17,7 @@ import numpy as np
 from feitian_sim.pangu.facts.core import ChunkHot, HotCopyMade
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
-from feitian_sim.pangu.master.legal_targets import best_targets
+from feitian_sim.pangu.master.legal_targets import find_best_targets
 from feitian_sim.pangu.messages.master import Cloned, CopyHot, Done, Failed, HeatReport, SetReplicas
 
 #: The timeout of a copy, as a multiple of the time that its bytes take at the configured rate.
@@ -51,7 +51,7 @@ class HotChunks:
         chunk = report.chunk
         if config is None or not table.knows(chunk) or not table.sealed[chunk]:
             return [done]
-        here = self._of(chunk, now_ns)
+        here = self._refresh_copies(chunk, now_ns)
         if report.server in here.until_ns:
             here.until_ns[report.server] = now_ns + config.idle
         if not report.hot or len(here.until_ns) + len(here.coming) >= config.copies:
@@ -69,10 +69,10 @@ class HotChunks:
         for chunk in context.state.namespace.chunks(request.path):
             if not table.sealed[chunk]:
                 continue
-            here = self._of(chunk, now_ns)
+            here = self._refresh_copies(chunk, now_ns)
             for server in list(here.until_ns)[wanted:]:
                 del here.until_ns[server]
-                self._gone(server)
+                self._on_copy_gone(server)
             missing = wanted - len(here.until_ns) - len(here.coming)
             for server in (*here.until_ns, *(context.locations.servers(chunk) if missing > 0 else ())):
                 renewal = CopyHot(
@@ -89,7 +89,7 @@ class HotChunks:
         holders = self._context.locations.servers(chunk)
         living = [server for server in holders if self._context.view.alive[server]]
         length_bytes = int(self._context.state.chunks.lengths[chunk])
-        target = self._target(chunk, (*holders, *here.until_ns, *here.coming), length_bytes)
+        target = self._choose_target(chunk, (*holders, *here.until_ns, *here.coming), length_bytes)
         if target is None or not living:
             return []
         # Sources take turns, so that copying does not create a hot spot of its own.
@@ -106,7 +106,7 @@ class HotChunks:
         reported = ChunkHot(chunk, names[report.server], report.reads, names[target], len(living) + len(here.until_ns))
         return [Emit(reported), Send(target, order, deadline_ns)]
 
-    def answered(self, server: int, order: CopyHot, reply: object, now_ns: int) -> list[Effect]:
+    def on_reply(self, server: int, order: CopyHot, reply: object, now_ns: int) -> list[Effect]:
         """Handle the result of a copy; ``reply`` is :class:`Cloned` on success."""
         config, here = self._context.config.hot, self._copies.get(order.chunk)
         if order.is_renewal:
@@ -117,7 +117,7 @@ class HotChunks:
         if config is None or here is None or since_ns is None:
             return []
         if not isinstance(reply, Cloned) or reply.version != order.version:
-            self._gone(server)
+            self._on_copy_gone(server)
             return []
         here.until_ns[server] = now_ns + config.idle
         names = self._context.view.names
@@ -127,32 +127,32 @@ class HotChunks:
         """Servers with a temporary copy of the chunk's present version."""
         if chunk not in self._copies:
             return ()
-        here = self._of(chunk, now_ns)
+        here = self._refresh_copies(chunk, now_ns)
         alive, holders = self._context.view.alive, self._context.locations.servers(chunk)
         return tuple(server for server in here.until_ns if alive[server] and server not in holders)
 
-    def open_since(self) -> Iterator[int]:
+    def list_open_since(self) -> Iterator[int]:
         """Start time of each copy in progress."""
         for here in self._copies.values():
             yield from here.coming.values()
 
-    def _of(self, chunk: int, now_ns: int) -> _Copies:
+    def _refresh_copies(self, chunk: int, now_ns: int) -> _Copies:
         """Return the temporary copies of the chunk's current version, discarding outdated and idle copies."""
         version = int(self._context.state.chunks.versions[chunk])
         here = self._copies.get(chunk)
         if here is None or here.version != version:
             for server in (*here.until_ns, *here.coming) if here is not None else ():
-                self._gone(server)
+                self._on_copy_gone(server)
             here = self._copies[chunk] = _Copies(version, {}, {})
         for server in [server for server, until_ns in here.until_ns.items() if until_ns <= now_ns]:
             del here.until_ns[server]
-            self._gone(server)
+            self._on_copy_gone(server)
         return here
 
-    def _gone(self, server: int) -> None:
+    def _on_copy_gone(self, server: int) -> None:
         self._on[server] -= 1
 
-    def _target(self, chunk: int, taken: tuple[int, ...], length_bytes: int) -> int | None:
+    def _choose_target(self, chunk: int, taken: tuple[int, ...], length_bytes: int) -> int | None:
         """Choose the server for another temporary copy, or return None if no server can take it.
 
         Racks with few copies are preferred, since clients read nearby, and then servers with few copies. Under a spread
@@ -164,10 +164,10 @@ class HotChunks:
             racks[int(view.rack[server])] = racks.get(int(view.rack[server]), 0) + 1
         used = view.used_ratio()
         free = np.flatnonzero(view.find_copy_targets(taken, length_bytes)).tolist()
-        if (rule := self._context.policy_of(chunk).rule) is not None:
-            group = self._context.group(chunk)
+        if (rule := self._context.get_policy(chunk).rule) is not None:
+            group = self._context.list_holders(chunk)
             group += tuple(server for server in taken if server not in self._context.locations.servers(chunk))
-            free = best_targets(rule, view, group, length_bytes, taken).nonzero()[0].tolist()
+            free = find_best_targets(rule, view, group, length_bytes, taken).nonzero()[0].tolist()
         return min(
             free,
             key=lambda candidate: (

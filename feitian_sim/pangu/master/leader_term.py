@@ -18,7 +18,7 @@ from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.log_records import Record, RequestRejected
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.trace import clone_requested, drops_requested, list_new_chunks, master_report_fact
+from feitian_sim.pangu.master.trace import describe_clone, describe_drops, describe_report, list_new_chunks
 from feitian_sim.pangu.messages.master import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.messages.stripes import RebuildPiece
 from feitian_sim.runtime.command_facts import RequestDecided
@@ -64,7 +64,7 @@ class LeaderTerm:
         """Pass a request to the master's decision logic and execute the resulting effects."""
         self._tickets += 1
         self._calls[self._tickets] = call
-        if self._is_traced and (received := master_report_fact(self.core.context, call.message)) is not None:
+        if self._is_traced and (received := describe_report(self.core.context, call.message)) is not None:
             self._sim.emit(received)
         self.run(self.core.handle(self._tickets, call.message, self._sim.now))
 
@@ -116,10 +116,10 @@ class LeaderTerm:
 
     def _emit_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
         if self._sim.facts.wants(CloneRequested):
-            self._sim.emit(clone_requested(self.core.context, order, target, self._sim.now))
+            self._sim.emit(describe_clone(self.core.context, order, target, self._sim.now))
 
     def _emit_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
-        for ordered in drops_requested(self.core.context, server, chunks, cause):
+        for ordered in describe_drops(self.core.context, server, chunks, cause):
             self._sim.emit(ordered)
 
     def _emit_issued(self, *outputs: object) -> None:
@@ -141,14 +141,16 @@ class LeaderTerm:
             self._send(effect)
 
     def _send(self, effect: Send) -> None:
-        def ended(reply: object) -> None:
+        def on_call_ended(reply: object) -> None:
             if self._owner.alive:
                 answer = None if isinstance(reply, CallError) else reply
-                self.run(self.core.answered(effect.server, effect.message, answer, self._sim.now), effect)
+                self.run(self.core.on_reply(effect.server, effect.message, answer, self._sim.now), effect)
 
         if self._traces_issues:
             self._emit_issued(effect.message)
-        self._endpoint.call(self._address_of(effect.server), effect.message, effect.deadline_ns, ended, ended)
+        self._endpoint.call(
+            self._address_of(effect.server), effect.message, effect.deadline_ns, on_call_ended, on_call_ended
+        )
 
     def _wake_at(self, time_ns: int) -> None:
         if self._wake is not None and self._wake.active:
@@ -156,7 +158,7 @@ class LeaderTerm:
                 return
             self._wake.cancel()
         self._wakes_ns = time_ns
-        self._wake = self._owner.timer(max(0, time_ns - self._sim.now), self._woken)
+        self._wake = self._owner.timer(max(0, time_ns - self._sim.now), self._on_wake_timer)
 
-    def _woken(self) -> None:
+    def _on_wake_timer(self) -> None:
         self.run(self.core.wake(self._sim.now))

@@ -31,7 +31,7 @@ class Leases:
         """Grant a lease, or renew it."""
         self._by_chunk[chunk] = lease
 
-    def current(self, chunk: int, now_ns: int) -> Lease | None:
+    def get_current(self, chunk: int, now_ns: int) -> Lease | None:
         """The lease of a chunk; None if there is none or it has expired."""
         lease = self._by_chunk.get(chunk)
         if lease is None or lease.until_ns <= now_ns:

@@ -15,7 +15,7 @@ from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import keeps_rule
 
 
-def best_targets(
+def find_best_targets(
     rule: SpreadRule, view: ClusterView, holders: Sequence[int], size_bytes: int, exclude: Sequence[int] = ()
 ) -> Mask:
     """Return a mask of the legal servers with room or, if there is none, of those that give the most even spread.

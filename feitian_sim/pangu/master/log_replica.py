@@ -88,7 +88,7 @@ class MasterLog:
             self._state.apply(record)
         return self._state
 
-    def fresh_state(self) -> MasterState:
+    def take_state(self) -> MasterState:
         """Return the state and transfer its ownership to a newly elected master, which will modify it."""
         state, self._state = self.state(), None
         return state

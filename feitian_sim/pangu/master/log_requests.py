@@ -29,7 +29,7 @@ class LogRequests:
 
     def create(self, ticket: int, request: CreateLog) -> list[Effect]:
         """Create a log file owned by one writer; a retry has no further effect."""
-        made = self._files.made(request.path, request.client, "log")
+        made = self._files.create_once(request.path, request.client, "log")
         if not made:
             return [Reply(ticket, Done())]
         return made + self._context.log(WriterSet(request.path, request.client), Reply(ticket, Done()))

@@ -168,7 +168,7 @@ class Master:
         self._chunks = ChunkRequests(self.context, placing, self._replicas, now_ns, self._handle_again)
         self._files = FileRequests(self.context, self._hot, self._chunks, now_ns)
         self._logs = LogRequests(self.context, self._files, self._chunks)
-        self._blocks = BlockRequests(self.context, self._files, self._replicas, placing, self._copy_ended, now_ns)
+        self._blocks = BlockRequests(self.context, self._files, self._replicas, placing, self._on_copy_ended, now_ns)
         self._migration = Migration(
             self.context, rebalancer or NoRebalance(), self._replicas, moving, self._is_changing, now_ns, remapping
         )
@@ -180,7 +180,7 @@ class Master:
             self.context.doubt = self._doubt
         self._stripe_writes = StripeWrites(self.context, self._files, self._chunks, self._replicas, placing)
         self.context.written_to = self._stripe_writes.list_on
-        self.context.coming_to = self._coming_to
+        self.context.coming_to = self._list_incoming
         self._roster = MembershipRequests(self.context, placing)
         self._given_up: dict[int, None] = {}
         self._retries: list[_Retry] = []
@@ -243,7 +243,7 @@ class Master:
                 return self._chunks.lease_last(ticket, message, now_ns)
             case CreateFileWithChunk():
                 # Both records, or neither, are in the log: they are proposed together.
-                made = self._files.made(message.path, message.token)
+                made = self._files.create_once(message.path, message.token)
                 first = AddChunk(message.path, 0, message.writer, message.exclude, expected_bytes=message.expected_bytes)
                 return made + self._chunks.add(ticket, first, now_ns)
             case AddStripe():
@@ -289,48 +289,48 @@ class Master:
             case MakeDirectory():
                 return self._files.make_directory(ticket, message)
             case Heartbeat():
-                return self._heartbeat(ticket, message, now_ns)
+                return self._on_heartbeat(ticket, message, now_ns)
             case Holdings():
                 if self.context.state.roster.mode(message.server) == "drained":
-                    self._migration.slots_changed()
-                return self._replicas.holdings(ticket, message, now_ns)
+                    self._migration.on_slots_changed()
+                return self._replicas.on_chunk_report(ticket, message, now_ns)
             case ReplicasGone():
                 reported_ns = max(self.context.reported_ns.get(message.server, 0), self.context.all_reported_ns)
                 if message.space is not None and message.space.sent_ns >= reported_ns:
                     self._note_space(message.space, now_ns)
-                return self._replicas.gone(ticket, message, now_ns)
+                return self._replicas.on_replicas_gone(ticket, message, now_ns)
             case BadReplica():
-                return self._replicas.bad(ticket, message, now_ns)
+                return self._replicas.on_bad_replica(ticket, message, now_ns)
             case HeatReport():
                 return self._hot.handle_report(ticket, message, now_ns)
             case SetReplicas():
                 return self._hot.set_replicas(ticket, message, now_ns)
             case ChangeMembership():
                 effects = self._roster.change(ticket, message, now_ns)
-                self._migration.roster_changed()
+                self._migration.on_roster_changed()
                 return effects
             case AwaitRetirement():
                 return self._roster.await_retirement(ticket, message)
         raise TypeError(f"the master does not handle messages of type {type(message).__name__}")
 
-    def answered(self, server: int, requested: Any, reply: Any, now_ns: int) -> list[Effect]:
+    def on_reply(self, server: int, requested: Any, reply: Any, now_ns: int) -> list[Effect]:
         """Handle a chunk server's reply to a command; ``reply`` is None after a timeout or a reset."""
         match requested:
             case NewVersion():
-                return self._advance(self._chunks.answered(server, requested, reply, now_ns), now_ns)
+                return self._advance(self._chunks.on_reply(server, requested, reply, now_ns), now_ns)
             case OpenReplica():
-                return self._advance(self._blocks.answered(server, requested, reply, now_ns), now_ns)
+                return self._advance(self._blocks.on_reply(server, requested, reply, now_ns), now_ns)
             case CloneChunk():
-                return self._advance(self._copy_ended(requested, reply, now_ns), now_ns)
+                return self._advance(self._on_copy_ended(requested, reply, now_ns), now_ns)
             case RebuildPiece():
-                self._migration.slots_changed()
-                return self._advance(self._cloned(requested, reply, now_ns), now_ns)
+                self._migration.on_slots_changed()
+                return self._advance(self._on_repair_ended(requested, reply, now_ns), now_ns)
             case EncodeStripe() if self._coder is not None:
-                return self._advance(self._coder.ended(requested, reply, now_ns), now_ns)
+                return self._advance(self._coder.on_reply(requested, reply, now_ns), now_ns)
             case CopyHot():
-                return self._hot.answered(server, requested, reply, now_ns)
+                return self._hot.on_reply(server, requested, reply, now_ns)
             case DropReplicas():
-                return self._dropped(server, requested, reply, now_ns)
+                return self._on_drop_ended(server, requested, reply, now_ns)
         return []
 
     def record_contact(self, server: int, at_ns: int) -> None:
@@ -350,13 +350,13 @@ class Master:
         for server in self.context.detector.silent(now_ns // scan_ns * scan_ns):
             effects += self._declare_dead(server, now_ns)
         self._retry(lambda retry: retry.due_ns <= now_ns)
-        effects += [self.context.drop(*order) for order in self.context.orphans.due(now_ns, self._is_left_over)]
+        effects += [self.context.drop(*order) for order in self.context.orphans.take_due(now_ns, self._judge_orphan)]
         effects += self._files.reclaim(now_ns)
         effects += self._chunks.wake(now_ns)
         effects += self._stripe_writes.expire(now_ns)
         return self._advance(effects, now_ns)
 
-    def connection_closed(self, server: int, now_ns: int) -> list[Effect]:
+    def on_connection_closed(self, server: int, now_ns: int) -> list[Effect]:
         """Declare a server dead whose machine has closed its connection (``pangu.heartbeat.detects_exit``)."""
         if not self.context.detector.stop_watching(server):
             return []
@@ -369,16 +369,16 @@ class Master:
             self.context.registered.pop(server, None)
             return []
         self._given_up[server] = None
-        effects = self._replicas.dead(server, now_ns)
+        effects = self._replicas.on_server_dead(server, now_ns)
         self._retry(lambda retry: server in retry.servers)
         return effects
 
-    def open_repairs(self) -> Iterator[Unfinished]:
+    def list_open_repairs(self) -> Iterator[Unfinished]:
         """Yield the under-replicated chunks as unfinished repairs, grouped by start time.
 
         Chunks without a live replica are included, unless they are lost.
         """
-        found = [*self._replicas.unavailable_since(), *self.context.repair.open_since()]
+        found = [*self._replicas.list_unavailable(), *self.context.repair.list_open_since()]
         found += ((retry.chunk, retry.queued_ns) for retry in self._retries)
         repairs: dict[int, int] = {}
         for chunk, since_ns in found:
@@ -387,7 +387,7 @@ class Master:
         for since_ns, chunks in Counter(repairs.values()).items():
             yield Unfinished(Repair.kind, "", "", since_ns, chunks)
 
-    def repair_state(self) -> tuple[int, int]:
+    def get_repair_state(self) -> tuple[int, int]:
         """Return the number of running clones and the limit that holds back the queued repairs.
 
         See :attr:`.RepairScheduler.waits_for`.
@@ -407,18 +407,18 @@ class Master:
         """Return the facts about the rebalancer for the end of the run."""
         return self._migration.conclude()
 
-    def open_moves(self) -> Iterator[Unfinished]:
+    def list_open_moves(self) -> Iterator[Unfinished]:
         """Yield the unfinished moves, hot-chunk copies and stripe encodings, each with its start time."""
         for moving in self._migration.moves.all():
             yield Unfinished(ReplicaMoved.kind, moving.reason, "", moving.started_ns, 1)
-        for since_ns in self._hot.open_since():
+        for since_ns in self._hot.list_open_since():
             yield Unfinished(HotCopyMade.kind, "", "", since_ns, 1)
-        for since_ns in self._coder.open_since() if self._coder is not None else ():
+        for since_ns in self._coder.list_open_since() if self._coder is not None else ():
             yield Unfinished(StripeCoded.kind, "", "", since_ns, 1)
 
     # How inputs are handled
 
-    def _heartbeat(self, ticket: int, message: Heartbeat, now_ns: int) -> list[Effect]:
+    def _on_heartbeat(self, ticket: int, message: Heartbeat, now_ns: int) -> list[Effect]:
         known = message.server in self.context.registered
         self._note_space(message, now_ns)
         if known:
@@ -433,23 +433,23 @@ class Master:
             self.context.view.stops_writes[message.server] = message.stops_all_writes
             self.context.note_disks(message.server, message.working_disks, message.failed_disks)
 
-    def _dropped(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
+    def _on_drop_ended(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
         if isinstance(reply, Done):
-            self.context.orphans.gone(server, requested.chunks)
+            self.context.orphans.forget(server, requested.chunks)
             return []
         if server not in self.context.registered:
             return []
         self.context.orphans.add(server, requested.chunks, now_ns)
         return self._advance([], now_ns)
 
-    def _is_left_over(self, server: int, chunk: int) -> str:
+    def _judge_orphan(self, server: int, chunk: int) -> str:
         context = self.context
         if server not in context.registered or server in context.locations.servers(chunk):
             return "forget"
         running = context.repair.slots.running.get(chunk)
         if (running is not None and running.target == server) or chunk in self._migration.moves:
             return "wait"
-        if self._is_short(chunk) or (self._coder is not None and chunk in self._coder.coming_to(server)):
+        if self._is_short(chunk) or (self._coder is not None and chunk in self._coder.list_incoming(server)):
             return "wait"
         return "drop"
 
@@ -458,24 +458,24 @@ class Master:
         self._coder.doubt(server, chunks)
         self._stripe_writes.doubt(server, chunks)
 
-    def _coming_to(self, server: int) -> list[int]:
+    def _list_incoming(self, server: int) -> list[int]:
         moved = [running.move.chunk for running in self._migration.moves.all() if running.move.target == server]
         if self._coder is None:
             # The copy of a repair may count as soon as it is reported: it takes no other's place.
             return moved
-        return [*self._coder.coming_to(server), *self.context.repair.slots.list_incoming(server), *moved]
+        return [*self._coder.list_incoming(server), *self.context.repair.slots.list_incoming(server), *moved]
 
-    def _copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
+    def _on_copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
         """Handle the result of a clone for a repair or a move; ``reply`` is None if there was no answer."""
         if requested.moving:
-            return self._migration.ended(requested, reply, now_ns)
-        self._migration.slots_changed()
-        return self._cloned(requested, reply, now_ns)
+            return self._migration.on_move_ended(requested, reply, now_ns)
+        self._migration.on_slots_changed()
+        return self._on_repair_ended(requested, reply, now_ns)
 
-    def _cloned(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
+    def _on_repair_ended(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
         arrived = isinstance(reply, Cloned) and self._is_good(reply)
         at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
-        clone = self.context.repair.done(requested.chunk, now_ns, failed=not arrived, at_fault=at_fault)
+        clone = self.context.repair.on_clone_ended(requested.chunk, now_ns, failed=not arrived, at_fault=at_fault)
         if clone is None:
             return []
         self.context.unbook_copy(clone.target, clone.length_bytes, clone.started_ns)
@@ -483,19 +483,23 @@ class Master:
             # No replica on a dead server counts. If the server comes back, it reports this one with the others.
             self._try_later(clone, now_ns)
             return [
-                Emit(RepairFailed(clone.chunk, self._name(clone.source), self._name(clone.target), "the target has died"))
+                Emit(
+                    RepairFailed(
+                        clone.chunk, self._get_name(clone.source), self._get_name(clone.target), "the target has died"
+                    )
+                )
             ]
         if arrived:
-            return self._arrived(clone, reply, now_ns)
+            return self._accept_clone(clone, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
         effects: list[Effect] = [
-            Emit(RepairFailed(clone.chunk, self._name(clone.source), self._name(clone.target), reason))
+            Emit(RepairFailed(clone.chunk, self._get_name(clone.source), self._get_name(clone.target), reason))
         ]
-        effects += self.context.clone_without_use(clone.target, clone.chunk, reply, now_ns)
+        effects += self.context.discard_clone(clone.target, clone.chunk, reply, now_ns)
         if isinstance(reply, CloneFailed) and reply.is_disk_full:
             self.context.repair.note_full_disk(clone.chunk, clone.target, clone.disk)
         if isinstance(reply, CloneFailed) and reply.source_damaged:
-            effects += self._replicas.damaged(clone.chunk, clone.source, self._name(clone.target), now_ns)
+            effects += self._replicas.on_damage_found(clone.chunk, clone.source, self._get_name(clone.target), now_ns)
         self._try_later(clone, now_ns)
         return effects
 
@@ -506,12 +510,12 @@ class Master:
             return False
         return not table.sealed[copy.chunk] or copy.length_bytes >= int(table.lengths[copy.chunk])
 
-    def _arrived(self, clone: Clone, reply: Cloned, now_ns: int) -> list[Effect]:
+    def _accept_clone(self, clone: Clone, reply: Cloned, now_ns: int) -> list[Effect]:
         context = self.context
-        if context.locations.copies(clone.chunk) >= context.wanted(clone.chunk):
+        if context.locations.copies(clone.chunk) >= context.count_wanted(clone.chunk):
             # A server came back with its own replica meanwhile.
-            return context.clone_without_use(clone.target, clone.chunk, reply, now_ns)
-        effects = self._replicas.restored(clone.chunk, clone.target, now_ns)
+            return context.discard_clone(clone.target, clone.chunk, reply, now_ns)
+        effects = self._replicas.on_replica_restored(clone.chunk, clone.target, now_ns)
         if not context.knows_reservation(clone.target, clone.started_ns, clone.dispatch_ns):
             context.view.used_bytes[clone.target] += reply.length_bytes
         if self._is_short(clone.chunk):
@@ -520,8 +524,8 @@ class Master:
             chunk=clone.chunk,
             chunks=1,
             copies_left=clone.copies_left,
-            source=self._name(clone.source),
-            target=self._name(clone.target),
+            source=self._get_name(clone.source),
+            target=self._get_name(clone.target),
             size_bytes=reply.moved_bytes,
             queued_ns=clone.queued_ns,
             started_ns=clone.started_ns,
@@ -551,7 +555,7 @@ class Master:
 
     def _is_short(self, chunk: int) -> bool:
         context = self.context
-        return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.wanted(chunk)
+        return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.count_wanted(chunk)
 
     def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
         """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.
@@ -564,9 +568,9 @@ class Master:
                 self.context.settled = True
                 effects += self._replicas.take_stock(now_ns)
         if self.context.settled:
-            effects += self._fill_slots(now_ns)
+            effects += self._start_repairs(now_ns)
             for effect in self._migration.advance(now_ns):
-                effects += self._prepared(effect, now_ns)
+                effects += self._prepare_effect(effect, now_ns)
             if self._coder is not None:
                 effects += self._coder.advance(now_ns)
         wake_ns = self.context.detector.next_check_ns(now_ns)
@@ -575,17 +579,17 @@ class Master:
         repair_ns = self.context.repair.next_due_ns if self.context.settled else None
         coding_ns = self._coder.next_due_ns if self._coder is not None else None
         others = (wake_ns, repair_ns, coding_ns, self.context.orphans.next_due_ns, self._files.next_due_ns)
-        writes = (self._chunks.next_due_ns(now_ns), self._stripe_writes.next_due_ns)
+        writes = (self._chunks.find_next_due_ns(now_ns), self._stripe_writes.next_due_ns)
         times += [at_ns for at_ns in (*others, *writes) if at_ns is not None]
         if times:
             effects.append(WakeAt(min(times)))
         return effects
 
-    def _fill_slots(self, now_ns: int) -> list[Effect]:
+    def _start_repairs(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         while self.context.repair.has_queued:
             self.context.repair.failures.suspects = self._chunks.list_suspects(now_ns)
-            clone = self.context.repair.next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
+            clone = self.context.repair.start_next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
             if clone is None:
                 break
             self.context.on_placed(
@@ -623,14 +627,14 @@ class Master:
             if len(clone.trees) > 1:
                 # The requests for later slices time out later, and only they identify a silent helper.
                 deadline_ns += self.context.config.client.data_deadline
-            effects += self._prepared(Send(clone.target, command, deadline_ns, hold_ns=clone.dispatch_ns), now_ns)
+            effects += self._prepare_effect(Send(clone.target, command, deadline_ns, hold_ns=clone.dispatch_ns), now_ns)
         return effects
 
     def _is_changing(self, chunk: int, now_ns: int) -> bool:
         """Return whether the chunk may be receiving writes or changing version, and so cannot be cloned now."""
         return self._blocks.is_busy(chunk) or self._chunks.is_being_written(chunk, now_ns)
 
-    def _prepared(self, effect: Effect, now_ns: int) -> list[Effect]:
+    def _prepare_effect(self, effect: Effect, now_ns: int) -> list[Effect]:
         """Return ``[effect]``, unless the effect clones a chunk of a random access file.
 
         In that case, first start the version change that makes the clone's target receive new writes.
@@ -640,7 +644,7 @@ class Master:
         has_blocks = effect.message.chunk in self.context.state.chunks.blocks
         return self._blocks.copy(effect, now_ns) if has_blocks else [effect]
 
-    def _name(self, server: int) -> str:
+    def _get_name(self, server: int) -> str:
         return self.context.view.names[server]
 
 

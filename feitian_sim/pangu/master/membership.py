@@ -53,14 +53,14 @@ class Roster:
         """The number of servers that are intentionally absent: not added yet, or retired."""
         return sum(mode in _OUT for mode, _ in self._modes.values())
 
-    def leaving(self) -> list[int]:
+    def list_leaving(self) -> list[int]:
         """Servers that are being drained or decommissioned, in order of their start."""
         return [server for server, (mode, _) in self._modes.items() if mode in ("draining", "decommissioning")]
 
-    def drained(self) -> list[int]:
+    def list_drained(self) -> list[int]:
         """Return the servers that have been drained but remain switched on."""
         return [server for server, (mode, _) in self._modes.items() if mode == "drained"]
 
-    def accepting(self, count: int) -> npt.NDArray[np.bool_]:
+    def find_accepting(self, count: int) -> npt.NDArray[np.bool_]:
         """For each of ``count`` servers whether new replicas may go there."""
         return np.array([self.mode(server) not in _CLOSED for server in range(count)], dtype=np.bool_)

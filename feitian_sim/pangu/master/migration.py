@@ -30,7 +30,7 @@ from feitian_sim.pangu.facts.moves import (
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
-from feitian_sim.pangu.master.legal_targets import best_targets, prefers_rack_source, without
+from feitian_sim.pangu.master.legal_targets import find_best_targets, prefers_rack_source, without
 from feitian_sim.pangu.master.log_records import ServerModeSet
 from feitian_sim.pangu.master.misplaced import MisplacedChunks
 from feitian_sim.pangu.master.moves import Moves, Reason, Running
@@ -91,19 +91,19 @@ class Migration:
         self._published: int | None = None
         # Moves of the rebalancer that wait for slots, by target.
         self._planned: dict[int, deque[Move]] = {}
-        self._plans_ns = self._after(now_ns) if self._planner.is_active else None
+        self._plans_ns = self._compute_next_plan_ns(now_ns) if self._planner.is_active else None
         # Whether something has changed that may let a move start.
         self._changed = False
-        self.roster_changed()
+        self.on_roster_changed()
 
-    def roster_changed(self) -> None:
+    def on_roster_changed(self) -> None:
         """Update the drains and the set of servers that accept replicas after a membership change."""
         view = self._context.view
-        view.accepting[:] = self._context.state.roster.accepting(view.count)
+        view.accepting[:] = self._context.state.roster.find_accepting(view.count)
         self._drains.sync()
         self._changed = True
 
-    def slots_changed(self) -> None:
+    def on_slots_changed(self) -> None:
         """Record that servers may have free transfer slots again, so that waiting moves are rechecked."""
         self._changed = True
 
@@ -111,7 +111,7 @@ class Migration:
         """Return whether a replica of the chunk is being moved, or waits for the backfill of its group to move it."""
         return chunk in self.moves or (self._backfills is not None and self._backfills.will_move(chunk))
 
-    def _after(self, now_ns: int) -> int:
+    def _compute_next_plan_ns(self, now_ns: int) -> int:
         return (now_ns // self._rebalancer.interval + 1) * self._rebalancer.interval
 
     # Starting moves
@@ -126,7 +126,7 @@ class Migration:
         if self._plans_ns is None and not self._changed and not self._drains.any:
             return effects
         if self._plans_ns is not None and now_ns >= self._plans_ns:
-            self._plans_ns = self._after(now_ns)
+            self._plans_ns = self._compute_next_plan_ns(now_ns)
             self._changed = True
             effects += self._plan(now_ns)
         drains_ns = self._find_drains_due_ns()
@@ -161,7 +161,7 @@ class Migration:
         waiting = sum(map(len, self._planned.values()))
         if not self._planner.is_due(now_ns, self._context.view, self._count_degraded(), waiting, len(self.moves)):
             return []
-        moves, planned = self._planner.plan(self.situation(), self.moves.count("balance"))
+        moves, planned = self._planner.plan(self.describe_situation(), self.moves.count("balance"))
         self._planned = {}
         for move in moves:
             self._planned.setdefault(move.target, deque()).append(move)
@@ -171,7 +171,7 @@ class Migration:
         """Return the state of the rebalancer at the end of the run, if there is one."""
         is_active = self._planner.is_active
         balancing = self.moves.count("balance") + self._is_backfilling
-        return [self._planner.conclude(self.situation(), balancing)] if is_active else []
+        return [self._planner.conclude(self.describe_situation(), balancing)] if is_active else []
 
     def _count_degraded(self) -> int:
         return self._context.repair.open_count
@@ -187,7 +187,7 @@ class Migration:
             effects.append(Emit(Misplaced(len(misplaced))))
         return effects if misplaced.next_ns is None else [*effects, WakeAt(misplaced.next_ns)]
 
-    def situation(self) -> Situation:
+    def describe_situation(self) -> Situation:
         """Return the rebalancer's input: the cluster as it will be once the running moves have finished."""
         context = self._context
         ahead = context.view.copy()
@@ -203,9 +203,9 @@ class Migration:
             policy=context.policy,
             # The table's dtype is as narrow as its values; sums and products of a user's rebalancer need the whole range.
             lengths=table.lengths.astype(np.int64),
-            chunks_on=self._movable(),
+            chunks_on=self._create_movable_lister(),
             holders=context.group,
-            policy_of=context.policy_of,
+            policy_of=context.get_policy,
             members=context.members,
             moves=tuple(in_flight),
             degraded=self._count_degraded(),
@@ -213,17 +213,17 @@ class Migration:
             throttle=self.moves.throttles["balance"],
         )
 
-    def _movable(self) -> Callable[[int], Ints]:
+    def _create_movable_lister(self) -> Callable[[int], Ints]:
         """Return a function that lists the movable chunks of a server; its first call indexes all servers."""
         groups: list[Ints] = []
 
         def of(server: int) -> Ints:
             if not groups:
                 context, table = self._context, self._context.state.chunks
-                whole = context.missing() == 0
+                whole = context.count_missing() == 0
                 wanted = table.sealed & table.present & whole
                 wanted[[running.move.chunk for running in self.moves.all()]] = False
-                groups.extend(context.locations.grouped(wanted, context.view.count))
+                groups.extend(context.locations.group_by_server(wanted, context.view.count))
             return groups[server]
 
         return of
@@ -255,17 +255,17 @@ class Migration:
         if not context.state.chunks.knows(move.chunk) or context.is_copied(move.chunk):
             return False
         usable = view.alive[move.target] and view.accepting[move.target] and view.alive[move.source]
-        if not usable or move.source not in holders or len(holders) != context.wanted(move.chunk):
+        if not usable or move.source not in holders or len(holders) != context.count_wanted(move.chunk):
             return False
-        group, rule = context.group(move.chunk), context.policy_of(move.chunk).rule
+        group, rule = context.list_holders(move.chunk), context.get_policy(move.chunk).rule
         if rule is None:
             return move.target not in group
-        best = best_targets(rule, view, without(group, move.source), move.size_bytes, holders)
+        best = find_best_targets(rule, view, without(group, move.source), move.size_bytes, holders)
         return bool(best[move.target]) and self._keeps_rule(move, group)
 
     def _keeps_rule(self, move: Move, group: tuple[int, ...]) -> bool:
         """Whether the move leaves the chunk or stripe, which is now on ``group``, at least as well spread."""
-        policy, view = self._context.policy_of(move.chunk), self._context.view
+        policy, view = self._context.get_policy(move.chunk), self._context.view
         if policy.rule is not None:
             return keeps_rule(policy, view, group, (*without(group, move.source), move.target))
         if move.target in group and move.target not in self._context.locations.servers(move.chunk):
@@ -284,7 +284,7 @@ class Migration:
         )
         self._context.book_copy(move.target, move.size_bytes)
         self.moves.start(Running(move, reason, reader, now_ns, dispatch_ns))
-        epoch, members = self._context.incarnation, self._context.members(move.chunk)
+        epoch, members = self._context.incarnation, self._context.list_members(move.chunk)
         apart = tuple(members) if self._context.per_machine > 1 and len(members) > 1 else ()
         command = CloneChunk(
             chunk=move.chunk,
@@ -305,7 +305,7 @@ class Migration:
     # Drains
 
     def _find_drains_due_ns(self) -> int | None:
-        return self._drains.next_ns() if self._starts_due_ns is None else self._starts_due_ns
+        return self._drains.find_next_check_ns() if self._starts_due_ns is None else self._starts_due_ns
 
     def _continue_draining(self, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
@@ -337,12 +337,12 @@ class Migration:
             drain.next_ns = now_ns + self._context.config.drain.retry_after
             return []
         if self._drains.is_empty(drain) and self._may_go(drain.server):
-            return self._drained(drain.server, now_ns)
+            return self._on_drained(drain.server, now_ns)
         effects: list[Effect] = []
         reason = next(iter(drain.blocked), "")
         if reason and reason != drain.said:
             drain.said = reason
-            effects.append(Emit(DrainBlocked(self._name(drain.server), sum(drain.blocked.values()), reason)))
+            effects.append(Emit(DrainBlocked(self._get_name(drain.server), sum(drain.blocked.values()), reason)))
         if drain.progress or now_ns >= drain.next_ns:
             self._drains.start_round(drain, now_ns)
         return effects
@@ -354,19 +354,19 @@ class Migration:
         leaving_for_good = self._context.state.roster.mode(server) == "decommissioning"
         return leaving_for_good and self._replicas.can_do_without(server)
 
-    def _drained(self, server: int, now_ns: int) -> list[Effect]:
+    def _on_drained(self, server: int, now_ns: int) -> list[Effect]:
         context, roster = self._context, self._context.state.roster
         goal = "decommission" if roster.mode(server) == "decommissioning" else "drain"
-        fact = ServerDrained(self._name(server), goal, roster.since_ns(server))
+        fact = ServerDrained(self._get_name(server), goal, roster.since_ns(server))
         effects = context.log(ServerModeSet(server, "retired" if goal == "decommission" else "drained", now_ns))
-        self.roster_changed()
+        self.on_roster_changed()
         effects.append(Emit(fact))
         effects += [Reply(ticket, Done()) for ticket in context.awaited.pop(server, ())]
         return effects
 
     # Ending moves
 
-    def ended(self, requested: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
+    def on_move_ended(self, requested: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
         """Handle the result of a move's clone; ``reply`` is None if there was no answer."""
         running = self.moves.end(requested.chunk)
         if running is None:
@@ -388,28 +388,32 @@ class Migration:
         table = self._context.state.chunks
         current = table.knows(requested.chunk) and int(table.versions[requested.chunk]) == requested.version
         if isinstance(reply, Cloned) and current:
-            return self._arrived(running, reply, now_ns)
-        effects = self._context.clone_without_use(running.move.target, requested.chunk, reply, now_ns)
+            return self._accept_copy(running, reply, now_ns)
+        effects = self._context.discard_clone(running.move.target, requested.chunk, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
-        effects.append(self._failed(running, reason))
+        effects.append(self._report_failure(running, reason))
         if running.reason == "drain":
-            self._drains.move_failed(running.move.source, requested.chunk, now_ns)
+            self._drains.on_move_failed(running.move.source, requested.chunk, now_ns)
         if isinstance(reply, CloneFailed) and reply.source_damaged:
-            target = self._name(running.move.target)
-            effects += self._replicas.damaged(requested.chunk, running.reader, target, now_ns)
+            target = self._get_name(running.move.target)
+            effects += self._replicas.on_damage_found(requested.chunk, running.reader, target, now_ns)
         return effects
 
-    def _arrived(self, running: Running, reply: Cloned, now_ns: int) -> list[Effect]:
+    def _accept_copy(self, running: Running, reply: Cloned, now_ns: int) -> list[Effect]:
         context, move = self._context, running.move
         holders = context.locations.servers(move.chunk)
         # If source and target together violate the placement rule, the move continues, and repair finds another place.
-        group, policy, wanted = context.group(move.chunk), context.policy_of(move.chunk), context.wanted(move.chunk)
+        group, policy, wanted = (
+            context.list_holders(move.chunk),
+            context.get_policy(move.chunk),
+            context.count_wanted(move.chunk),
+        )
         if policy.rule is not None:
-            clones = map(context.repair.slots.running.get, context.members(move.chunk))
+            clones = map(context.repair.slots.running.get, context.list_members(move.chunk))
             group += tuple(clone.target for clone in clones if clone is not None)
         fits = policy.satisfied(context.view, [*group, move.target])
         if len(holders) < wanted and context.view.alive[move.target] and fits:
-            return self._substitutes_for(running, reply, len(holders), now_ns)
+            return self._replace_lost_replica(running, reply, len(holders), now_ns)
         if move.source == move.target and move.source in holders:
             # The copy has replaced the replica on another disk of its server.
             return [self._report_move(running, reply)]
@@ -422,9 +426,9 @@ class Migration:
             rejection_reason = "the placement rule would not hold any more"
         if rejection_reason:
             drop = [] if move.target in holders else [context.drop(move.target, (move.chunk,))]
-            return [*drop, self._failed(running, rejection_reason)]
+            return [*drop, self._report_failure(running, rejection_reason)]
         context.on_placed("move", move.chunk, (move.target, move.source), ())
-        effects = self._replicas.restored(move.chunk, move.target, now_ns)
+        effects = self._replicas.on_replica_restored(move.chunk, move.target, now_ns)
         context.locations.remove(move.chunk, move.source)
         if len(holders) < wanted:
             # The copy counted as a restored replica, but without the source the chunk misses as many as before.
@@ -438,40 +442,42 @@ class Migration:
         move = running.move
         moved = ReplicaMoved(
             chunk=move.chunk,
-            source=self._name(move.source),
-            target=self._name(move.target),
-            read_from=self._name(running.reader),
+            source=self._get_name(move.source),
+            target=self._get_name(move.target),
+            read_from=self._get_name(running.reader),
             reason=running.reason,
             size_bytes=reply.moved_bytes,
             started_ns=running.started_ns,
         )
         return Emit(moved)
 
-    def _substitutes_for(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
+    def _replace_lost_replica(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
         """Use a move's clone to replace a replica that was lost during the move; the source keeps its replica."""
         move = running.move
         if move.target in self._context.locations.servers(move.chunk):
             return []
-        effects = self._replicas.restored(move.chunk, move.target, now_ns)
+        effects = self._replicas.on_replica_restored(move.chunk, move.target, now_ns)
         if not self._context.knows_reservation(move.target, running.started_ns, running.dispatch_ns):
             self._context.view.used_bytes[move.target] += reply.length_bytes
         repaired = Repair(
             chunk=move.chunk,
             chunks=1,
             copies_left=copies,
-            source=self._name(running.reader),
-            target=self._name(move.target),
+            source=self._get_name(running.reader),
+            target=self._get_name(move.target),
             size_bytes=reply.moved_bytes,
             queued_ns=running.started_ns,
             started_ns=running.started_ns,
         )
-        if self._context.locations.copies(move.chunk) < self._context.wanted(move.chunk):
+        if self._context.locations.copies(move.chunk) < self._context.count_wanted(move.chunk):
             self._context.repair.add([move.chunk], now_ns)
         return [*effects, Emit(repaired)]
 
-    def _failed(self, running: Running, reason: str) -> Emit:
+    def _report_failure(self, running: Running, reason: str) -> Emit:
         move = running.move
-        return Emit(MoveFailed(move.chunk, self._name(move.source), self._name(move.target), running.reason, reason))
+        return Emit(
+            MoveFailed(move.chunk, self._get_name(move.source), self._get_name(move.target), running.reason, reason)
+        )
 
-    def _name(self, server: int) -> str:
+    def _get_name(self, server: int) -> str:
         return self._context.view.names[server]

@@ -16,7 +16,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
+from feitian_sim.pangu.master.legal_targets import excess, find_best_targets, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, chosen
 from feitian_sim.pangu.rebalance import Move
@@ -70,10 +70,10 @@ class MisplacedChunks:
         context = self._context
         coded = context.state.chunks.coded[chunks]
         for chunk in chunks.tolist():
-            if not context.state.chunks.is_coded(chunk) or context.members(chunk)[0] != chunk:
+            if not context.state.chunks.is_coded(chunk) or context.list_members(chunk)[0] != chunk:
                 self._chunks.pop(chunk, None)
         self._note(chunks[~coded].tolist(), context.locations.servers_of(chunks[~coded].tolist()))
-        firsts = list(dict.fromkeys(context.members(chunk)[0] for chunk in chunks[coded].tolist()))
+        firsts = list(dict.fromkeys(context.list_members(chunk)[0] for chunk in chunks[coded].tolist()))
         self._note(firsts, list(map(context.group, firsts)))
 
     def _note(self, chunks: list[int], groups: list[tuple[int, ...]]) -> None:
@@ -84,7 +84,7 @@ class MisplacedChunks:
             home = blocks[chunk].home if chunk in blocks else None
             batches.setdefault((home, len(row)), {})[chunk] = row
         for (_, width), alike in batches.items():
-            rule, rows = self._context.policy_of(next(iter(alike))).rule, list(alike.values())
+            rule, rows = self._context.get_policy(next(iter(alike))).rule, list(alike.values())
             holds = rule.holds(self._context.view, np.array(rows)).tolist() if rule and width else [True] * len(rows)
             for chunk, is_legal in zip(alike, holds, strict=True):
                 if is_legal:
@@ -126,7 +126,7 @@ class MisplacedChunks:
     def _choose(self, first: int, now_ns: int) -> tuple[Move, int] | None:
         """Plan a move that spreads the chunk more evenly. Raises PlacementImpossible if its servers are busy."""
         context, view = self._context, self._context.view
-        policy, group, members = context.policy_of(first), context.group(first), context.members(first)
+        policy, group, members = context.get_policy(first), context.list_holders(first), context.list_members(first)
         rule = policy.rule
         assert rule is not None, f"chunk {first} is misplaced without a rule"
         if context.is_copied(first):
@@ -140,17 +140,17 @@ class MisplacedChunks:
         for place in np.argsort(left, kind="stable")[: np.count_nonzero(left < now)].tolist():
             (chunk, source), rest = copies[place], rests[place]
             holders, size_bytes = context.locations.servers(chunk), int(context.state.chunks.lengths[chunk])
-            best = best_targets(rule, view, rest, size_bytes, holders)
+            best = find_best_targets(rule, view, rest, size_bytes, holders)
             if not best.any() or excess(rule, view, (*rest, int(best.argmax()))) >= now:
                 continue
-            if len(holders) != context.wanted(chunk) or self._is_being_written(chunk, now_ns):
+            if len(holders) != context.count_wanted(chunk) or self._is_being_written(chunk, now_ns):
                 self.retry(now_ns)
                 return None
             exclude = np.flatnonzero(~best | self._moves.find_busy_targets("misplaced")).tolist()
-            if self._moves.reader("misplaced", holders, chunk) is None:
+            if self._moves.choose_reader("misplaced", holders, chunk) is None:
                 raise PlacementImpossible("all holders are busy")
             (target,) = chosen(policy, view, 1, self._stream, exclude=exclude, existing=rest, size_bytes=size_bytes)
-            reader = self._moves.reader("misplaced", holders, chunk, int(target))
+            reader = self._moves.choose_reader("misplaced", holders, chunk, int(target))
             assert reader is not None
             return Move(chunk, source, int(target), size_bytes), reader
         return None

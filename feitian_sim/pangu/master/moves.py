@@ -94,7 +94,7 @@ class Moves:
         is_busy: Mask = is_repairing | (taken >= self.throttles[reason].server_slots)
         return is_busy
 
-    def reader(self, reason: Reason, holders: tuple[int, ...], turn: int, target: int | None = None) -> int | None:
+    def choose_reader(self, reason: Reason, holders: tuple[int, ...], turn: int, target: int | None = None) -> int | None:
         """Return the live holder with the fewest moves, to copy from; None if all holders are busy.
 
         Holders near ``target`` go first, as for a repair. Ties are broken round-robin by ``turn``.

@@ -107,25 +107,25 @@ class Namespace:
 
     def is_file(self, path: str) -> bool:
         """Whether a file exists at this path."""
-        return path in self._files or self._row(path) is not None
+        return path in self._files or self._find_row(path) is not None
 
     def chunks(self, path: str) -> list[int]:
         """Chunks of a file. Raises :class:`NamespaceError`."""
-        row = self._row(path)
+        row = self._find_row(path)
         if row is not None:
             return self._bulk.chunks(row)
-        return self._file(path).chunks
+        return self._get_file(path).chunks
 
     def lengths(self, path: str, lengths: Ints) -> list[int]:
         """Return how many bytes of each of its chunks belong to the file.
 
         ``lengths`` holds the lengths of all chunks, by chunk number. Raises :class:`NamespaceError`.
         """
-        chunks, kept = self.chunks(path), self.kept(path)
+        chunks, kept = self.chunks(path), self.get_kept_bytes(path)
         whole: list[int] = lengths[chunks].tolist() if chunks else []
         return [kept.get(chunk, length) for chunk, length in zip(chunks, whole, strict=True)] if kept else whole
 
-    def kept(self, path: str) -> Mapping[int, int]:
+    def get_kept_bytes(self, path: str) -> Mapping[int, int]:
         """Map each partly truncated chunk of the file to the number of its bytes that remain in the file."""
         file = self._files.get(path)
         return {} if file is None else file.kept
@@ -137,7 +137,7 @@ class Namespace:
 
     def set_writer(self, path: str, writer: str) -> None:
         """Set the file's exclusive writer; "" lets any client write. Raises :class:`NamespaceError`."""
-        self._own(path).writer = writer
+        self._get_mutable_file(path).writer = writer
 
     def kind(self, path: str) -> FileKind:
         """Return the kind of the file at ``path``; "" for an ordinary or missing file."""
@@ -151,7 +151,7 @@ class Namespace:
 
     def seal(self, path: str) -> None:
         """Seal a file: nothing is added to it any more. Raises :class:`NamespaceError`."""
-        file = self._own(path)
+        file = self._get_mutable_file(path)
         file.sealed, file.writer = True, ""
 
     def token(self, path: str) -> str:
@@ -172,7 +172,7 @@ class Namespace:
         """Return the names in a directory in insertion order; preloaded dataset files are not included."""
         return self._directories.get(path, {})
 
-    def made(self) -> Iterator[tuple[str, list[tuple[str, list[int]]]]]:
+    def list_directories(self) -> Iterator[tuple[str, list[tuple[str, list[int]]]]]:
         """Yield each directory except the dataset's, with its files as (path, chunks) pairs."""
         for directory, names in self._directories.items():
             if directory != DATASET_DIRECTORY:
@@ -228,7 +228,7 @@ class Namespace:
             del self._directories[path]
             del self._directories[parent][f"{name}/"]
             return []
-        chunks = list(self._own(path).chunks)
+        chunks = list(self._get_mutable_file(path).chunks)
         parent, name = split(path)
         del self._files[path]
         del self._directories[parent][name]
@@ -236,7 +236,7 @@ class Namespace:
 
     def rename(self, path: str, new_path: str) -> None:
         """Rename a file. Raises :class:`NamespaceError`."""
-        file = self._own(path)
+        file = self._get_mutable_file(path)
         self.create(new_path, file.token)
         self._files[new_path] = file
         parent, name = split(path)
@@ -250,12 +250,12 @@ class Namespace:
         """
         chunks = list(self.chunks(path))
         self.create(new_path, "")
-        self._files[new_path] = File("", chunks, dict(self.kept(path)))
+        self._files[new_path] = File("", chunks, dict(self.get_kept_bytes(path)))
         return chunks
 
     def truncate(self, path: str, size_bytes: int, lengths: Ints) -> list[int]:
         """Truncate a file to ``size_bytes`` and return the removed chunks. Raises :class:`NamespaceError`."""
-        file, left = self._own(path), size_bytes
+        file, left = self._get_mutable_file(path), size_bytes
         keep = 0
         for chunk, length in zip(file.chunks, self.lengths(path, lengths), strict=True):
             if not left:
@@ -272,7 +272,7 @@ class Namespace:
 
     def add_chunk(self, path: str, chunk: int) -> None:
         """Add a chunk at the end of a file. Raises :class:`NamespaceError`."""
-        self._own(path).chunks.append(chunk)
+        self._get_mutable_file(path).chunks.append(chunk)
 
     def remove_chunk(self, path: str, chunk: int) -> None:
         """Remove a chunk from a file; a no-op if either does not exist."""
@@ -280,25 +280,25 @@ class Namespace:
         if file is not None and chunk in file.chunks:
             file.chunks.remove(chunk)
 
-    def _row(self, path: str) -> int | None:
+    def _find_row(self, path: str) -> int | None:
         row = self._bulk.number(path)
         return None if row is None or row in self._moved else row
 
-    def _file(self, path: str) -> File:
+    def _get_file(self, path: str) -> File:
         file = self._files.get(path)
         if file is None:
             raise NamespaceError(f"there is no file {path}", "no-node")
         return file
 
-    def _own(self, path: str) -> File:
+    def _get_mutable_file(self, path: str) -> File:
         """Return the mutable :class:`File` at ``path``, converting a dataset file to an object if necessary."""
-        row = self._row(path)
+        row = self._find_row(path)
         if row is not None:
             self._moved[row] = None
             parent, name = split(path)
             self._directories[parent][name] = None
             self._files[path] = File("", self._bulk.chunks(row))
-        return self._file(path)
+        return self._get_file(path)
 
 
 def split(path: str) -> tuple[str, str]:

@@ -34,7 +34,7 @@ class OrphanedReplicas:
         """Return the chunks that may have an orphaned replica on ``server``."""
         return list(self._by_server.get(server, ()))
 
-    def gone(self, server: int, chunks: Iterable[int] | None = None) -> None:
+    def forget(self, server: int, chunks: Iterable[int] | None = None) -> None:
         """Stop tracking the orphans of ``chunks`` on ``server``; None clears them all, after a full report."""
         left = self._by_server.get(server, {})
         for chunk in tuple(left) if chunks is None else chunks:
@@ -42,7 +42,7 @@ class OrphanedReplicas:
         if not left:
             self._by_server.pop(server, None)
 
-    def due(self, now_ns: int, verdict: Callable[[int, int], str]) -> list[tuple[int, tuple[int, ...]]]:
+    def take_due(self, now_ns: int, verdict: Callable[[int, int], str]) -> list[tuple[int, tuple[int, ...]]]:
         """Return the drop commands that are due, as (server, chunks) pairs.
 
         ``verdict(server, chunk)`` decides for each orphan and returns "drop", "wait" or "forget".
@@ -52,7 +52,7 @@ class OrphanedReplicas:
         drops: list[tuple[int, tuple[int, ...]]] = []
         for server in tuple(self._by_server):
             verdicts = {chunk: verdict(server, chunk) for chunk in self._by_server[server]}
-            self.gone(server, [chunk for chunk, reported in verdicts.items() if reported == "forget"])
+            self.forget(server, [chunk for chunk, reported in verdicts.items() if reported == "forget"])
             drop = tuple(chunk for chunk, reported in verdicts.items() if reported == "drop")
             if drop:
                 drops.append((server, drop))

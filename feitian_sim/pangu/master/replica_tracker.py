@@ -51,7 +51,7 @@ class ReplicaTracker:
 
     # Reports of chunk servers
 
-    def holdings(self, ticket: int, report: Holdings, now_ns: int) -> list[Effect]:
+    def on_chunk_report(self, ticket: int, report: Holdings, now_ns: int) -> list[Effect]:
         """Handle a server's chunk report, which lists all replicas at registration and only changes later."""
         context, server = self._context, report.server
         view = context.view
@@ -61,23 +61,23 @@ class ReplicaTracker:
         if not report.first and server not in context.registered:
             return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], 0))]
         context.registered[server] = None
-        report = self._without_coming(report)
+        report = self._omit_incoming(report)
         if report.first:
             context.doubt(server)
-            context.orphans.gone(server)
+            context.orphans.forget(server)
         context.set_alive(server, is_alive=True)
         view.capacity_bytes[server] = report.capacity_bytes
         view.used_bytes[server] = report.used_bytes
         context.view.stops_writes[server] = report.stops_all_writes
         context.note_disks(server, report.working_disks, report.failed_disks)
         context.detector.record_contact(server, now_ns)
-        good = self._good(report)
+        good = self._find_valid(report)
         stale = report.chunks[~good]
         known = good & context.locations.are_on(np.where(good, report.chunks, 0), server)
         # Replicas that are counted, and are not as they should be. The report may be older than the last change of a
         # chunk, and the replica of an open chunk may still be to come. Those are to be reported again.
-        doubtful = self._counted(stale if report.first else np.concatenate([stale, report.gone]), server)
-        quiet = context.locations.untouched_since(doubtful, now_ns - context.config.client.call_deadline)
+        doubtful = self._select_counted(stale if report.first else np.concatenate([stale, report.gone]), server)
+        quiet = context.locations.are_untouched_since(doubtful, now_ns - context.config.client.call_deadline)
         certain = quiet & (context.state.chunks.sealed[doubtful] | np.isin(doubtful, stale))
         # A replica whose version is just being agreed on is not counted yet, and is reported again, too.
         opening = np.array([context.is_opening(chunk) for chunk in stale.tolist()], dtype=np.bool_)
@@ -86,14 +86,14 @@ class ReplicaTracker:
         changing, read = doubtful[~certain], report.changes if certain.all() and not opening.any() else 0
         stale = stale[~opening & ~np.isin(stale, changing)]
         if report.first:
-            missing = self._missing_in(report.chunks[known], server)
+            missing = self._find_unreported(report.chunks[known], server)
             missing = missing[~np.isin(missing, changing)]
         else:
             missing = doubtful[certain]
             if known.all() and not len(missing):
                 return [Reply(ticket, HoldingsRead(report.chunks[:0], report.versions[:0], context.incarnation, read))]
         fresh = report.chunks[good & ~known]
-        enough = context.missing(fresh) <= 0
+        enough = context.count_missing(fresh) <= 0
         surplus, wanted = fresh[enough], fresh[~enough]
         absent = self._absent_on.pop(server, None)
         if absent is not None:
@@ -107,11 +107,13 @@ class ReplicaTracker:
         elif report.first:
             kept = int(good.sum()) - len(surplus)
             effects.append(Emit(ServerReturned(view.names[server], kept, len(stale), len(surplus))))
-        effects += self._found(server, wanted, now_ns)
-        effects += self._gone(server, missing, "not on its disks any more", now_ns)
+        effects += self._add_replicas(server, wanted, now_ns)
+        effects += self._remove_replicas(server, missing, "not on its disks any more", now_ns)
         if absent is not None:
-            still = absent[context.locations.live(context.state.chunks.count)[absent] == 0]
-            effects += self._evaluate(self._replicated(still), now_ns) + self._evaluate_stripes(still, now_ns)
+            still = absent[context.locations.count_live(context.state.chunks.count)[absent] == 0]
+            effects += self._report_without_replica(self._select_replicated(still), now_ns) + self._evaluate_stripes(
+                still, now_ns
+            )
         if report.first and context.settled:
             context.repair.note_returned(server, stale.tolist(), now_ns)
         exchanged = self._exchange(surplus, server)
@@ -137,11 +139,11 @@ class ReplicaTracker:
         Their chunk changed within the last call deadline, so the report may be older than the change.
         """
         context = self._context
-        has_changed = ~context.locations.untouched_since(stale, now_ns - context.config.client.call_deadline)
+        has_changed = ~context.locations.are_untouched_since(stale, now_ns - context.config.client.call_deadline)
         has_changed[has_changed] = [context.state.chunks.knows(chunk) for chunk in stale[has_changed].tolist()]
         return has_changed
 
-    def _without_coming(self, report: Holdings) -> Holdings:
+    def _omit_incoming(self, report: Holdings) -> Holdings:
         """Return the chunk report without the copies that the master has requested but not yet seen confirmed.
 
         The server will report these copies again. Such a copy would be mistaken for a surplus replica, yet may be the
@@ -166,16 +168,16 @@ class ReplicaTracker:
         context = self._context
         if len(report.gone) or report.server not in context.registered or context.state.roster.is_out(report.server):
             return False
-        return bool(self._good(report).all() and context.locations.are_on(report.chunks, report.server).all())
+        return bool(self._find_valid(report).all() and context.locations.are_on(report.chunks, report.server).all())
 
-    def gone(self, ticket: int, message: ReplicasGone, now_ns: int) -> list[Effect]:
+    def on_replicas_gone(self, ticket: int, message: ReplicasGone, now_ns: int) -> list[Effect]:
         """Handle a server's report that it has permanently lost replicas."""
         self._context.doubt(message.server)
         chunks = np.unique(message.chunks)
         known = chunks[chunks < self._context.state.chunks.count]
-        return [*self._gone(message.server, known, message.cause, now_ns), Reply(ticket, Done())]
+        return [*self._remove_replicas(message.server, known, message.cause, now_ns), Reply(ticket, Done())]
 
-    def bad(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
+    def on_bad_replica(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
         """Handle a report of a damaged replica: schedule a replacement, and drop it unless it is the last one.
 
         The report is uncertain if only a reader made it, or if the chunk has just changed (a repair may have replaced the
@@ -183,15 +185,15 @@ class ReplicaTracker:
         fragment is ignored: readers can decode the fragment, and its server detects real damage itself.
         """
         context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
-        is_quiet = context.locations.untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
+        is_quiet = context.locations.are_untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
         is_certain = bool(is_quiet) and message.by == context.view.names[message.server]
         if not is_certain and context.state.chunks.is_coded(message.chunk):
             return [Reply(ticket, Done())]
-        effects = self.damaged(message.chunk, message.server, message.by, now_ns, is_certain=is_certain)
+        effects = self.on_damage_found(message.chunk, message.server, message.by, now_ns, is_certain=is_certain)
         return [*effects, Reply(ticket, Done())]
 
-    def damaged(self, chunk: int, server: int, by: str, now_ns: int, *, is_certain: bool = True) -> list[Effect]:
-        """Handle a damaged replica as :meth:`bad` does, but without replying to a request."""
+    def on_damage_found(self, chunk: int, server: int, by: str, now_ns: int, *, is_certain: bool = True) -> list[Effect]:
+        """Handle a damaged replica as :meth:`on_bad_replica` does, but without replying to a request."""
         context = self._context
         name = context.view.names[server]
         context.doubt(server)
@@ -201,50 +203,50 @@ class ReplicaTracker:
                 context.orphans.add(server, (chunk,), now_ns)
             return []
         hit = np.array([chunk], dtype=np.int64)
-        effects: list[Effect] = [Emit(CorruptionFound(name, chunk, by)), *self._missing(name, "damage", hit)]
+        effects: list[Effect] = [Emit(CorruptionFound(name, chunk, by)), *self._record_loss(name, "damage", hit)]
         self._damaged.setdefault(chunk, []).append(server)
         if not is_certain:
             context.orphans.add(server, (chunk,), now_ns)
         elif context.locations.copies(chunk) or self._can_be_rebuilt(chunk):
             effects.append(context.drop(server, (chunk,)))
-        return effects + self._short(hit, now_ns)
+        return effects + self._queue_repairs(hit, now_ns)
 
-    def sealed(self, chunk: int, now_ns: int) -> list[Effect]:
+    def on_chunk_sealed(self, chunk: int, now_ns: int) -> list[Effect]:
         """Count the missing replicas of a newly sealed chunk, and queue the chunk for repair if needed."""
         context = self._context
         if not context.state.chunks.knows(chunk):
             return []
         context.locations.touch(chunk, now_ns)
-        missing = context.wanted(chunk) - context.locations.copies(chunk)
+        missing = context.count_wanted(chunk) - context.locations.copies(chunk)
         if missing <= 0:
             return []
         context.missing_balance += missing
         lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", missing))
-        return [lost, *self._short(np.array([chunk], dtype=np.int64), now_ns)]
+        return [lost, *self._queue_repairs(np.array([chunk], dtype=np.int64), now_ns)]
 
-    def left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
+    def on_replica_left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
         """Treat a replica as lost because the writer of a random access file has excluded it from further writes."""
-        return self._gone(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
+        return self._remove_replicas(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
 
-    def restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
+    def on_replica_restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
         """Record a completed clone on ``server`` as a valid replica of the chunk."""
         context = self._context
         copies = context.locations.copies(chunk)
         context.locations.add(chunk, server)
-        if copies < min(context.locations.copies(chunk), context.wanted(chunk)):
+        if copies < min(context.locations.copies(chunk), context.count_wanted(chunk)):
             context.missing_balance -= context.state.chunks.is_complete(chunk)
         context.locations.touch(chunk, now_ns)
-        effects = self._available([chunk])
+        effects = self._report_available([chunk])
         if context.stripes is not None:
             effects += self._evaluate_stripes(np.array([chunk], dtype=np.int64), now_ns)
-        if context.locations.copies(chunk) >= context.wanted(chunk):
+        if context.locations.copies(chunk) >= context.count_wanted(chunk):
             for bad in self._damaged.pop(chunk, ()):
                 effects.append(Emit(CorruptionRepaired(context.view.names[bad], chunk)))
         return effects
 
     # Silent servers
 
-    def dead(self, server: int, now_ns: int) -> list[Effect]:
+    def on_server_dead(self, server: int, now_ns: int) -> list[Effect]:
         """Declare an unresponsive server dead, and queue its chunks for repair."""
         context = self._context
         context.set_alive(server, is_alive=False)
@@ -252,13 +254,13 @@ class ReplicaTracker:
         context.doubt(server)
         for groups in () if context.state.roster.is_out(server) else context.inactive_groups.values():
             groups.note_dead(server, now_ns)
-        chunks = context.locations.held_by(server)
+        chunks = context.locations.list_chunks_on(server)
         context.locations.remove_many(chunks, server)
         context.locations.set_absent(chunks, 1)
         self._absent_on[server] = chunks
         name = context.view.names[server]
         dead = Emit(ServerDead(name, len(chunks)))
-        return [dead, *self._missing(name, "silent", chunks), *self._short(chunks, now_ns)]
+        return [dead, *self._record_loss(name, "silent", chunks), *self._queue_repairs(chunks, now_ns)]
 
     def can_do_without(self, server: int) -> bool:
         """Whether every chunk that an unresponsive server was known to hold is fully replicated elsewhere."""
@@ -266,20 +268,20 @@ class ReplicaTracker:
         if absent is None:
             return True
         table = self._context.state.chunks
-        whole = self._context.missing(absent) <= 0
+        whole = self._context.count_missing(absent) <= 0
         return bool((whole | ~table.present[absent]).all())
 
     def take_stock(self, now_ns: int) -> list[Effect]:
         """Find the missing replicas, once every server has registered with a new master or been declared dead."""
         table = self._context.state.chunks
-        live = self._context.locations.live(table.count)
-        short = np.flatnonzero(table.present & (self._context.missing() > 0))
-        self._context.missing_balance = self._context.missing_replicas(short)
+        live = self._context.locations.count_live(table.count)
+        short = np.flatnonzero(table.present & (self._context.count_missing() > 0))
+        self._context.missing_balance = self._context.sum_missing_replicas(short)
         unknown = short[live[short] == 0]
         # No server has reported a replica. A dead server may hold one, so these chunks count as unavailable, not as
         # lost.
         self._context.locations.set_absent(unknown, 1)
-        effects = self._short(short, now_ns)
+        effects = self._queue_repairs(short, now_ns)
         if sealed := int(table.sealed[short].sum()):
             effects.append(Emit(MissingReplicasFound(sealed)))
         if table.stripes is not None:
@@ -288,7 +290,7 @@ class ReplicaTracker:
             effects += self._evaluate_stripes(np.array(firsts, dtype=np.int64), now_ns)
         return effects
 
-    def unavailable_since(self) -> Iterable[tuple[int, int]]:
+    def list_unavailable(self) -> Iterable[tuple[int, int]]:
         """Return (chunk, time it became unavailable) for each chunk without a known replica, including lost ones."""
         return self._unavailable.items()
 
@@ -298,7 +300,7 @@ class ReplicaTracker:
 
     # What follows for redundancy
 
-    def _good(self, report: Holdings) -> npt.NDArray[np.bool_]:
+    def _find_valid(self, report: Holdings) -> npt.NDArray[np.bool_]:
         """Return a mask of the reported replicas that are valid: not of an older version, and long enough.
 
         A replica with a newer version is valid too: that version was never logged, so no lease was granted under it
@@ -318,12 +320,12 @@ class ReplicaTracker:
                 result[row] = table.counts_on(int(rows[row]), report.server)
         return result
 
-    def _counted(self, chunks: Ints, server: int) -> Ints:
+    def _select_counted(self, chunks: Ints, server: int) -> Ints:
         """Return the subset of ``chunks`` for which the master lists a good replica on ``server``."""
         known = chunks[chunks < self._context.state.chunks.count]
         return known[self._context.locations.are_on(known, server)]
 
-    def _missing_in(self, known: Ints, server: int) -> Ints:
+    def _find_unreported(self, known: Ints, server: int) -> Ints:
         """Return the chunks that the master lists on ``server`` but that are not among the reported ``known``.
 
         A replica whose creation command is still in flight does not count as missing.
@@ -331,21 +333,23 @@ class ReplicaTracker:
         locations, making = self._context.locations, self._context.making
         if len(known) == locations.count_on(server):
             return np.zeros(0, dtype=np.int64)
-        held = locations.held_by(server)
+        held = locations.list_chunks_on(server)
         missing = held[~np.isin(held, known, assume_unique=True)]
         to_come = [chunk for chunk, waiting in making.items() if server in waiting]
         return missing[~np.isin(missing, to_come)] if to_come else missing
 
-    def _found(self, server: int, chunks: Ints, now_ns: int) -> list[Effect]:
+    def _add_replicas(self, server: int, chunks: Ints, now_ns: int) -> list[Effect]:
         context = self._context
         context.locations.add_many(chunks, server)
-        context.missing_balance -= int(context.state.chunks.complete(chunks).sum())
+        context.missing_balance -= int(context.state.chunks.are_complete(chunks).sum())
         if context.settled:
             # Until then the other replicas may just not be reported yet. ``take_stock`` queues what is missing.
-            is_short = context.missing(chunks) > 0
+            is_short = context.count_missing(chunks) > 0
             context.repair.add(chunks[is_short].tolist(), now_ns)
             context.repair.queue.cancel_delays(chunks[~is_short].tolist())
-        return self._available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(chunks, now_ns)
+        return self._report_available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(
+            chunks, now_ns
+        )
 
     def _take_back(self, surplus: Ints, server: int) -> dict[int, int]:
         """Swap in the surplus replicas whose placement groups return to ``server``; the result is as below."""
@@ -372,20 +376,24 @@ class ReplicaTracker:
                 context.locations.remove(chunk, other)
                 context.locations.add(chunk, server)
                 exchanged[chunk] = other
-        replicated = self._replicated(surplus)
+        replicated = self._select_replicated(surplus)
         if context.policy.rule is None:
-            replicated = context.locations.crowded(surplus, (view.rack, view.power_domain))
+            replicated = context.locations.find_crowded(surplus, (view.rack, view.power_domain))
         for chunk in replicated.tolist() if view.accepting[server] else ():
-            worse = self._worse_holder(chunk, server)
+            worse = self._find_worse_holder(chunk, server)
             if worse is not None:
                 context.locations.remove(chunk, worse)
                 context.locations.add(chunk, server)
                 exchanged[chunk] = worse
         return exchanged
 
-    def _worse_holder(self, chunk: int, server: int) -> int | None:
+    def _find_worse_holder(self, chunk: int, server: int) -> int | None:
         """Return the holder of a misplaced chunk whose replica the one on ``server`` should replace, if there is one."""
-        policy, view, holders = self._context.policy_of(chunk), self._context.view, self._context.locations.servers(chunk)
+        policy, view, holders = (
+            self._context.get_policy(chunk),
+            self._context.view,
+            self._context.locations.servers(chunk),
+        )
         if policy.satisfied(view, holders):
             return None
         swapped = {holder: (*without(holders, holder), server) for holder in holders}
@@ -405,44 +413,46 @@ class ReplicaTracker:
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
         if not context.settled:
             return server == context.stripes.table.home(chunk)
-        others = list(context.group(chunk))
+        others = list(context.list_holders(chunk))
         others.remove(holder)
         if (rule := context.stripe_policy.rule) is not None:
             return excess(rule, context.view, (*others, server)) < excess(rule, context.view, (*others, holder))
         shares = [(candidate in others, bool(rack[candidate] in rack[others])) for candidate in (server, holder)]
         return shares[0] < shares[1]
 
-    def _gone(self, server: int, chunks: Ints, cause: str, now_ns: int) -> list[Effect]:
+    def _remove_replicas(self, server: int, chunks: Ints, cause: str, now_ns: int) -> list[Effect]:
         context = self._context
         here = chunks[context.locations.are_on(chunks, server)]
         if not len(here):
             return []
         context.locations.remove_many(here, server)
-        return [*self._missing(context.view.names[server], cause, here), *self._short(here, now_ns)]
+        return [*self._record_loss(context.view.names[server], cause, here), *self._queue_repairs(here, now_ns)]
 
-    def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
+    def _record_loss(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
         """Account for replicas lost on ``server``, and emit :class:`ReplicasLost` for the sealed chunks.
 
         Unsealed chunks do not count yet, because a writer may abandon them.
         """
         context = self._context
-        context.missing_balance += int((context.state.chunks.complete(chunks) & (context.missing(chunks) > 0)).sum())
+        context.missing_balance += int(
+            (context.state.chunks.are_complete(chunks) & (context.count_missing(chunks) > 0)).sum()
+        )
         count = int(context.state.chunks.sealed[chunks].sum())
         return [Emit(ReplicasLost(server, cause, count))] if count else []
 
-    def _short(self, chunks: Ints, now_ns: int) -> list[Effect]:
+    def _queue_repairs(self, chunks: Ints, now_ns: int) -> list[Effect]:
         """Queue these chunks for repair, since they may be under-replicated now."""
-        replicated = self._replicated(chunks)
-        live = self._context.locations.live(self._context.state.chunks.count)[replicated]
+        replicated = self._select_replicated(chunks)
+        live = self._context.locations.count_live(self._context.state.chunks.count)[replicated]
         self._context.repair.add(replicated[live > 0].tolist(), now_ns)
-        return self._evaluate(replicated[live == 0], now_ns) + self._evaluate_stripes(chunks, now_ns)
+        return self._report_without_replica(replicated[live == 0], now_ns) + self._evaluate_stripes(chunks, now_ns)
 
-    def _replicated(self, chunks: Ints) -> Ints:
+    def _select_replicated(self, chunks: Ints) -> Ints:
         return chunks if self._context.stripes is None else chunks[~self._context.state.chunks.coded[chunks]]
 
     def _can_be_rebuilt(self, chunk: int) -> bool:
         stripes = self._context.stripes
-        return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.losses_left(chunk) > 0
+        return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.count_losses_left(chunk) > 0
 
     def _evaluate_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
         """Re-evaluate these chunks' stripes: queue missing fragments for repair, and report unreadable chunks."""
@@ -451,20 +461,22 @@ class ReplicaTracker:
             return []
         stripes, effects = context.stripes.table, []
         for stripe in stripes.stripes_of(chunks[table.coded[chunks] & table.present[chunks]].tolist()):
-            missing, members = context.stripes.missing(stripe), stripes.members(stripe)
+            missing, members = context.stripes.find_missing(stripe), stripes.members(stripe)
             context.repair.add([chunk for piece, chunk in enumerate(members) if missing >> piece & 1], now_ns)
-            unreadable = stripes.unreadable(stripe, missing)
+            unreadable = stripes.list_unreadable(stripe, missing)
             if self._unavailable:
-                effects += self._available(chunk for chunk in members if chunk not in unreadable)
+                effects += self._report_available(chunk for chunk in members if chunk not in unreadable)
             if unreadable:
-                absent = context.locations.absent(table.count)
-                lost = stripes.unreadable(stripe, missing & stripes.missing(stripe, absent))
-                effects += [effect for chunk in unreadable for effect in self._report(chunk, chunk in lost, now_ns)]
+                absent = context.locations.count_absent(table.count)
+                lost = stripes.list_unreadable(stripe, missing & stripes.find_missing(stripe, absent))
+                effects += [
+                    effect for chunk in unreadable for effect in self._report_unavailable(chunk, chunk in lost, now_ns)
+                ]
             elif not missing and context.stripe_policy.rule is None:
-                effects += self._spread(members, now_ns)
+                effects += self._separate_pieces(members, now_ns)
         return effects
 
-    def _spread(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
+    def _separate_pieces(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
         """If a complete stripe has two fragments on one server, schedule one of them to be rebuilt elsewhere.
 
         The old copy is kept until the fragment is rebuilt.
@@ -474,20 +486,22 @@ class ReplicaTracker:
             for server in self._context.locations.servers(chunk) if chunk != NONE else ():
                 if server in seen:
                     self._context.orphans.add(server, (chunk,), now_ns)
-                    return self._gone(server, np.array([chunk], dtype=np.int64), "beside another piece", now_ns)
+                    return self._remove_replicas(
+                        server, np.array([chunk], dtype=np.int64), "beside another piece", now_ns
+                    )
                 seen[server] = None
         return []
 
-    def _evaluate(self, chunks: Ints, now_ns: int) -> list[Effect]:
+    def _report_without_replica(self, chunks: Ints, now_ns: int) -> list[Effect]:
         """Report chunks without a known replica as unavailable or lost."""
         effects: list[Effect] = []
-        absent = self._context.locations.absent(self._context.state.chunks.count)
+        absent = self._context.locations.count_absent(self._context.state.chunks.count)
         for chunk in chunks.tolist():
             if self._context.state.chunks.knows(chunk):
-                effects += self._report(chunk, bool(absent[chunk] <= 0), now_ns)
+                effects += self._report_unavailable(chunk, bool(absent[chunk] <= 0), now_ns)
         return effects
 
-    def _report(self, chunk: int, is_lost: bool, now_ns: int) -> list[Effect]:
+    def _report_unavailable(self, chunk: int, is_lost: bool, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         if chunk not in self._unavailable:
             self._unavailable[chunk] = now_ns
@@ -500,7 +514,7 @@ class ReplicaTracker:
                 effects.append(Emit(ChunkLost(chunk)))
         return effects
 
-    def _available(self, chunks: Iterable[int]) -> list[Effect]:
+    def _report_available(self, chunks: Iterable[int]) -> list[Effect]:
         effects: list[Effect] = []
         for chunk in chunks:
             if chunk in self._unavailable:

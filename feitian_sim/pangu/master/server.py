@@ -26,7 +26,7 @@ from feitian_sim.pangu.master.log_records import Record
 from feitian_sim.pangu.master.log_replica import MasterLog
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.trace import record_chosen, tree_fact
+from feitian_sim.pangu.master.trace import describe_tree, record_chosen
 from feitian_sim.pangu.messages import blocks as block_messages
 from feitian_sim.pangu.messages import master as messages
 from feitian_sim.pangu.messages import stripes as stripe_messages
@@ -141,9 +141,9 @@ class MasterServer(ElectedServer[LeaderTerm]):
         process = ServerProcess(kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT, name=name, disk=self.disk)
         # Before the server becomes a candidate.
         process.on_start.append(self._open_log)
-        process.daemon.holds = self._held_bytes
+        process.daemon.holds = self._measure_memory
         process.daemon.serves = lambda: self._log.is_up_to_date
-        process.daemon.export("pangu.chunks_at_risk_count", self._chunks_at_risk)
+        process.daemon.export("pangu.chunks_at_risk_count", self._count_chunks_at_risk)
         super().__init__(process, parts.election, NOT_ACTIVE)
         for request, need in REQUESTS.items():
             self.serve(request, self._decide, need)
@@ -183,13 +183,13 @@ class MasterServer(ElectedServer[LeaderTerm]):
             state=self.records,
             config=config.log,
         )
-        self._log.on_lead.append(self._leads)
-        self._log.on_follow.append(self._follows)
+        self._log.on_lead.append(self._on_log_leader)
+        self._log.on_follow.append(self._on_log_follower)
 
-    def _held_bytes(self) -> int:
+    def _measure_memory(self) -> int:
         return self.records.size_bytes if self.records is not None else 0
 
-    def _chunks_at_risk(self) -> float:
+    def _count_chunks_at_risk(self) -> float:
         if self.term is None:
             return math.nan
         repair = self.term.core.context.repair
@@ -207,7 +207,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
     def elected(self) -> None:
         """Handle winning the election: become leader of the replicated log, then start serving."""
         if self._log.is_leader:
-            self._leads(self._log.epoch)
+            self._on_log_leader(self._log.epoch)
         elif not self._log.replica.is_voter:
             self._campaign = self.process.later(max(0, self._next_decline_ns - self._sim.now), self._decline)
         else:
@@ -238,25 +238,25 @@ class MasterServer(ElectedServer[LeaderTerm]):
             self._campaign.cancel()
             self._campaign = None
 
-    def _leads(self, epoch: int) -> None:
+    def _on_log_leader(self, epoch: int) -> None:
         if self._elected_ns < 0 or self.term is not None:
             return
         self._stop_campaign()
         parts = self._parts
         assert self.records is not None
-        state = self.records.fresh_state()
+        state = self.records.take_state()
         if self._sim.facts.wants(TreeStatus):
-            self._sim.emit(tree_fact(self.machine.name, state, "became leader"))
+            self._sim.emit(describe_tree(self.machine.name, state, "became leader"))
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)
-        log = CommitLog(self._log, self._follows)
+        log = CommitLog(self._log, self._on_log_follower)
         self.term = LeaderTerm(self._sim, core, log, self.process.endpoint, parts.address_of, parts.after_decision)
         self._sim.emit(MasterReady(self.machine.name, self.records.count, self._sim.now - self._elected_ns, epoch))
         self.term.run(core.wake(self._sim.now))
         self.announce()
         parts.on_turn()
 
-    def _follows(self) -> None:
+    def _on_log_follower(self) -> None:
         """End the term because the log may have another leader; campaign again if this master is still elected."""
         self.end_term()
         if self._elected_ns >= 0 and self._campaign is None and self.process.alive:

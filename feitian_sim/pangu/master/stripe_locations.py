@@ -29,17 +29,17 @@ class StripeLocations:
         """Return the servers that hold the fragments of the stripe that contains ``chunk``."""
         return tuple([server for held in self._locations.servers_of(self.members(chunk)) for server in held])
 
-    def missing(self, stripe: int) -> int:
+    def find_missing(self, stripe: int) -> int:
         """Return a bitmask of the stripe's fragments that have no known copy."""
-        return self.table.missing(stripe, self._locations.live(self._chunks.count))
+        return self.table.find_missing(stripe, self._locations.count_live(self._chunks.count))
 
-    def losses_left(self, chunk: int) -> int:
+    def count_losses_left(self, chunk: int) -> int:
         """Return how many more losses could destroy data of the stripe, given that fragment ``chunk`` is missing.
 
         Return 0 if the fragment cannot be rebuilt. The value corresponds to the number of copies of a replicated chunk.
         """
         stripe, piece = self.table.place_of(chunk)
-        missing = self.missing(stripe) | 1 << piece
+        missing = self.find_missing(stripe) | 1 << piece
         margin = self.code.margin(missing)
         # A local group can be whole in a stripe that has lost data.
         return margin + 1 if margin >= 0 else int(self.code.reads(piece, missing) is not None)
@@ -53,7 +53,7 @@ class StripeLocations:
         versions, lengths = self._chunks.versions[rows], self._chunks.lengths[rows] * there
         return StripePlace(members, tuple(versions.tolist()), tuple(lengths.tolist()), tuple(servers.tolist()))
 
-    def reads(
+    def choose_reads(
         self,
         chunk: int,
         stripe: StripePlace,

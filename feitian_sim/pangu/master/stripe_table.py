@@ -64,7 +64,7 @@ class StripeTable:
         """
         self.deleted[chunk] = None
         stripe, _ = self.place_of(chunk)
-        if self.of_files(stripe):
+        if self.find_file_chunks(stripe):
             return []
         self.removed_count += 1
         return [member for member in self.members(stripe) if member != NONE]
@@ -90,7 +90,7 @@ class StripeTable:
         data = range(first, min(first + self.code.data_count, self._dataset_chunks))
         return (*data, *[NONE] * (self.code.data_count - len(data)), *range(parity, parity + self._parities))
 
-    def preloaded_members(self, chunk: int) -> tuple[int, ...]:
+    def list_preloaded_members(self, chunk: int) -> tuple[int, ...]:
         """Return the chunks of the dataset's stripe that contains ``chunk``; empty if it is not in the dataset."""
         if chunk >= self._dataset_chunks + self._dataset_stripes * self._parities:
             return ()
@@ -101,18 +101,18 @@ class StripeTable:
         stripe, piece = self.place_of(chunk)
         return self._homes[stripe - self._dataset_stripes][piece] if stripe >= self._dataset_stripes else NONE
 
-    def of_files(self, stripe: int) -> dict[int, int]:
+    def find_file_chunks(self, stripe: int) -> dict[int, int]:
         """Return the stripe's data chunks that still belong to a file, keyed by their index in the stripe."""
         data = self.members(stripe)[: self.code.data_count]
         return {piece: chunk for piece, chunk in enumerate(data) if chunk != NONE and chunk not in self.deleted}
 
-    def without_file(self) -> Ints:
+    def list_without_file(self) -> Ints:
         """Return the erasure-coded chunks that belong to no file: parity chunks and deleted chunks."""
         later = [chunk for members in self._members for chunk in members[self.code.data_count :]]
         dataset = self._dataset_chunks + np.arange(self._dataset_stripes * self._parities)
         return np.concatenate([dataset, np.array([*later, *self.deleted], dtype=np.int64)])
 
-    def missing(self, stripe: int, copies: npt.NDArray[np.int8]) -> int:
+    def find_missing(self, stripe: int, copies: npt.NDArray[np.int8]) -> int:
         """Return a bitmask of the stripe's fragments that have no copy; ``copies`` is indexed by chunk."""
         mask = 0
         for piece, chunk in enumerate(self.members(stripe)):
@@ -120,7 +120,7 @@ class StripeTable:
                 mask |= 1 << piece
         return mask
 
-    def unreadable(self, stripe: int, missing: int) -> list[int]:
+    def list_unreadable(self, stripe: int, missing: int) -> list[int]:
         """Return the stripe's file chunks that are lost without the pieces in the bitmask ``missing``."""
         lost = self.code.list_lost(missing)
-        return [chunk for piece, chunk in self.of_files(stripe).items() if piece in lost] if lost else []
+        return [chunk for piece, chunk in self.find_file_chunks(stripe).items() if piece in lost] if lost else []

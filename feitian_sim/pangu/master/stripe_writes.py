@@ -88,7 +88,7 @@ class StripeWrites:
     def add(self, ticket: int, request: AddStripe, now_ns: int) -> list[Effect]:
         """Allocate the next stripe of a file, and create the file for its first. An earlier attempt is given up."""
         context, width = self._context, self._code.width
-        effects = [] if request.position else self._files.made(request.path, request.token)
+        effects = [] if request.position else self._files.create_once(request.path, request.token)
         self._check_file(request, now_ns)
         if request.token in self._open:
             effects += self._abort(self._open[request.token])
@@ -113,7 +113,7 @@ class StripeWrites:
             self._assign(stripe, piece, server)
         context.on_placed("coding", first, servers, avoided)
         context.locations.cover(first + width)
-        return effects + context.log(ChunksReserved(first + width), self._allocated(ticket, stripe))
+        return effects + context.log(ChunksReserved(first + width), self._reply_with_allocation(ticket, stripe))
 
     def commit(self, ticket: int, request: CommitStripe, now_ns: int) -> list[Effect]:
         """Add a stripe to its file, or name other servers for its missing pieces. A retry has no further effect."""
@@ -129,7 +129,7 @@ class StripeWrites:
                 stripe.servers[piece] = NONE
         reason = self._find_doubt(stripe, request.servers)
         if not reason and self._replace_missing(stripe, request.exclude, now_ns):
-            return [self._allocated(ticket, stripe)]
+            return [self._reply_with_allocation(ticket, stripe)]
         missing = mask_of(piece for piece, server in enumerate(stripe.servers) if server == NONE)
         stored = self._code.width - missing.bit_count()
         if not reason and (stored < self._minimum or self._code.is_fatal(missing)):
@@ -151,7 +151,7 @@ class StripeWrites:
         view = self._context.view
         may_store = view.accepting.copy()
         if stripe.group is not None and stripe.group.is_misplaced:
-            may_store[list(self._context.state.roster.leaving())] = True
+            may_store[list(self._context.state.roster.list_leaving())] = True
         for server in stored:
             if server != NONE and (server in stripe.in_doubt or not view.alive[server] or not may_store[server]):
                 return f"{view.names[server]} has failed or leaves"
@@ -182,7 +182,7 @@ class StripeWrites:
         stripe.targets.append((stripe.chunks[piece], server))
         self._on.setdefault(server, {})[stripe.chunks[piece]] = stripe
 
-    def _allocated(self, ticket: int, stripe: _OpenStripe) -> Reply:
+    def _reply_with_allocation(self, ticket: int, stripe: _OpenStripe) -> Reply:
         allocated = StripeAllocated(
             chunks=stripe.chunks,
             servers=tuple(stripe.servers),
@@ -217,4 +217,4 @@ class StripeWrites:
                 context.avoid_in_repair(chunk, stripe.failed)
         if stripe.group is not None:
             context.repair.note_written(stripe.chunks[0], stripe.group)
-        return effects + [effect for chunk in stripe.chunks for effect in self._replicas.sealed(chunk, now_ns)]
+        return effects + [effect for chunk in stripe.chunks for effect in self._replicas.on_chunk_sealed(chunk, now_ns)]

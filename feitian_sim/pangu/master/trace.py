@@ -87,14 +87,14 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
     return RecordChosen(member, index, *reported)
 
 
-def tree_fact(member: str, state: MasterState, reason: str) -> TreeStatus:
+def describe_tree(member: str, state: MasterState, reason: str) -> TreeStatus:
     """Return a trace fact with a hash of a master's namespace and chunks."""
     total, chunks = 0, state.chunks
-    for directory, files in state.namespace.made():
+    for directory, files in state.namespace.list_directories():
         total ^= _hash(f"d {directory}")
         for path, all_held in files:
             # A file that was moved out of the dataset counts without the dataset's chunks.
-            held, kept = [chunk for chunk in all_held if chunk >= chunks.preloaded], state.namespace.kept(path)
+            held, kept = [chunk for chunk in all_held if chunk >= chunks.preloaded], state.namespace.get_kept_bytes(path)
             named = [f"{chunk}:{kept[chunk]}" if chunk in kept else str(chunk) for chunk in held]
             total ^= _hash(" ".join(["f", path, *named]))
             for chunk in filter(chunks.knows, held):
@@ -103,7 +103,7 @@ def tree_fact(member: str, state: MasterState, reason: str) -> TreeStatus:
     return TreeStatus(member, state.records_applied, total, reason)
 
 
-def clone_requested(
+def describe_clone(
     context: MasterContext, command: CloneChunk | RebuildPiece, target: int, now_ns: int
 ) -> CloneRequested:
     """Return a trace fact for a repair command, with the concurrency counts and limits that checkers verify."""
@@ -111,7 +111,7 @@ def clone_requested(
     clone = context.repair.slots.running.get(command.chunk)
     copies = clone.copies_left if clone is not None else context.locations.copies(command.chunk)
     if isinstance(command, CloneChunk):
-        source, instead = command.source, _instead(context, command, copies, target, now_ns)
+        source, instead = command.source, _find_more_urgent(context, command, copies, target, now_ns)
     else:
         # Of several sources the one that is nearest to its limit.
         sources = [command.stripe.servers[piece] for piece in command.reads]
@@ -134,7 +134,7 @@ def clone_requested(
     )
 
 
-def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int, now_ns: int) -> int:
+def _find_more_urgent(context: MasterContext, command: CloneChunk, copies: int, target: int, now_ns: int) -> int:
     """Return a due chunk with fewer copies that could have used this source and target, or -1 if none.
 
     Chunks of random access files are ignored, because their version changes between planning a clone and sending its
@@ -168,7 +168,7 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
     return -1
 
 
-def drops_requested(
+def describe_drops(
     context: MasterContext, server: int, chunks: Iterable[int], cause: Send | None
 ) -> Iterator[DropRequested]:
     """Yield a trace fact for each sealed, still needed chunk in a drop command.
@@ -190,12 +190,12 @@ def drops_requested(
             is_coded=is_coded,
             wanted=1 if is_coded else context.config.replicas,
             listed=" ".join(view.names[holder] for holder in context.locations.servers(chunk) if view.alive[holder]),
-            is_new=cause is not None and (chunk, server) in _copies_of(cause),
+            is_new=cause is not None and (chunk, server) in _list_copies(cause),
             named=" ".join(view.names[member] for member in table.blocks[chunk].servers) if chunk in table.blocks else "",
         )
 
 
-def _copies_of(sent: Send) -> list[tuple[int, int]]:
+def _list_copies(sent: Send) -> list[tuple[int, int]]:
     """Return the (chunk, server) pairs of the copies that the command ``sent`` creates."""
     match command := sent.message:
         case CloneChunk() | RebuildPiece():
@@ -217,7 +217,7 @@ def list_new_chunks(context: MasterContext, sent: object) -> tuple[int, ...]:
     return ()
 
 
-def master_report_fact(context: MasterContext, message: object) -> MasterNotified | None:
+def describe_report(context: MasterContext, message: object) -> MasterNotified | None:
     """Return a trace fact for a chunk server's report about its own replicas; None for other messages."""
     names = context.view.names
     match message:

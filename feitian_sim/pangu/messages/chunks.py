@@ -11,7 +11,7 @@ from dataclasses import field, replace
 
 from feitian_sim.hardware import Flow, TrafficClass
 from feitian_sim.kernel import record
-from feitian_sim.pangu.content.extents import Extent, rotten
+from feitian_sim.pangu.content.extents import Extent, flip_bits
 
 
 class WritePipeline:
@@ -261,7 +261,7 @@ class ChunkPulled:
 
     def with_flipped_bits(self, uniform: float) -> ChunkPulled:
         """See :class:`~feitian_sim.kuafu.messages.Message`."""
-        return replace(self, extents=rotten(self.extents, uniform))
+        return replace(self, extents=flip_bits(self.extents, uniform))
 
 
 @record

@@ -46,7 +46,7 @@ from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.master.trace import tree_fact
+from feitian_sim.pangu.master.trace import describe_tree
 from feitian_sim.pangu.messages.stripes import NONE
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.intact_count import ServerShare
@@ -148,7 +148,7 @@ class GroundTruth:
             self._known_missing = locations, Shortfall(table, self._replicas)
         changed, locations.changed = locations.changed, []
         shortfall = self._known_missing[1]
-        shortfall.update(locations.live(table.count), [changed] if changed else [])
+        shortfall.update(locations.count_live(table.count), [changed] if changed else [])
         # The master's running total includes the replicas of empty chunks.
         return shortfall.missing + shortfall.empty_without_replica * self._replicas
 
@@ -196,8 +196,8 @@ class GroundTruth:
         """
         state = self.state()
         table = state.chunks
-        lengths = table.lengths.astype(np.int64) * table.complete()
-        stored_bytes = int(np.sum(lengths * np.maximum(self.intact_replicas(state), table.wanted(self._replicas))))
+        lengths = table.lengths.astype(np.int64) * table.are_complete()
+        stored_bytes = int(np.sum(lengths * np.maximum(self.intact_replicas(state), table.count_wanted(self._replicas))))
         lengths *= _of_files(table)
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
@@ -264,7 +264,7 @@ class GroundTruth:
         state = self.state()
         table = state.chunks
         affected = {chunk: None for hit in self._damaged if table.knows(hit) for chunk in _with_stripe(table, hit)}
-        files = [file for _, made in state.namespace.made() for file in made]
+        files = [file for _, made in state.namespace.list_directories() for file in made]
         lines = []
         for path, chunks in (*files, *state.namespace.dataset_files(affected)):
             for chunk in filter(affected.__contains__, chunks):
@@ -328,7 +328,7 @@ class GroundTruth:
         if term is None or self._masters.machine is None or not facts.wants(ReplicasStatus):
             return
         context = term.core.context
-        self._sim.emit(tree_fact(self._masters.machine.name, context.state, "in the end"))
+        self._sim.emit(describe_tree(self._masters.machine.name, context.state, "in the end"))
         for server in context.registered:
             replicas = self._local_replicas[server]
             held = replicas.store.holdings()[0].tolist()
@@ -434,9 +434,9 @@ class DurableState:
 
 def _of_files(table: ChunkTable) -> npt.NDArray[np.bool_]:
     """Return a mask of the sealed chunks that belong to a file."""
-    found = table.complete()
+    found = table.are_complete()
     if table.stripes is not None:
-        found[table.stripes.without_file()] = False
+        found[table.stripes.list_without_file()] = False
     return found
 
 
@@ -470,7 +470,7 @@ def _unlogged(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
 def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
     """Return the ``alternatives`` field of :class:`ChunkStatus`: servers that could fix the chunk's placement."""
     view, servers = context.view, context.locations.servers(chunk)
-    policy = context.policy_of(chunk) if chunk in context.state.chunks.blocks else context.policy
+    policy = context.get_policy(chunk) if chunk in context.state.chunks.blocks else context.policy
     if not servers or policy.satisfied(view, servers):
         return ""
     free = np.flatnonzero(view.find_copy_targets(servers, length_bytes))

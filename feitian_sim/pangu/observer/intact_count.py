@@ -145,7 +145,7 @@ class ServerShare:
         rows, _ = self.replicas.store.rows()
         if not len(rows) or min(raised) > rows[-1]:
             return False
-        return bool(self.replicas.store.untouched(np.array(raised, dtype=np.int64))[0].any())
+        return bool(self.replicas.store.find_untouched(np.array(raised, dtype=np.int64))[0].any())
 
     def _recheck(self, chunk: int, found: Counts, state: MasterState) -> bool:
         """Recount a replica that is stored as an individual object; return whether the count has changed."""

@@ -32,15 +32,15 @@ class MisplacedRepairs:
             return
         context = core.context
         table = context.state.chunks
-        firsts = sorted({context.members(chunk)[0] for chunk in self._repaired if table.knows(chunk)})
+        firsts = sorted({context.list_members(chunk)[0] for chunk in self._repaired if table.knows(chunk)})
         # By whether they are coded, and by their full number of pieces.
         alike: dict[tuple[bool, int], list[int]] = {}
         for chunk in firsts:
-            width = len(context.members(chunk)) * context.wanted(chunk)
+            width = len(context.list_members(chunk)) * context.count_wanted(chunk)
             alike.setdefault((table.is_coded(chunk), width), []).append(chunk)
         count = sum(
             count_misplaced(
-                context.policy_of(chunks[0]), context.view, np.array(chunks), partial(_locate, context, width)
+                context.get_policy(chunks[0]), context.view, np.array(chunks), partial(_locate, context, width)
             )
             for (_, width), chunks in alike.items()
         )

@@ -88,7 +88,7 @@ class OpenWork:
         """On a change of the active master, save the moves that the previous master had in progress."""
         core, before = self._masters.core, self._core
         if before is not None and before is not core and before.context.settled:
-            self._left_moves = list(before.open_moves())
+            self._left_moves = list(before.list_open_moves())
         self._core = core
 
     def _note_corrupt(self, time_ns: int, found: CorruptionFound) -> None:
@@ -125,12 +125,12 @@ class OpenWork:
         if self._masters.recovering_since_ns is not None:
             yield Unfinished(MasterReady.kind, "", "", self._masters.recovering_since_ns, 1)
         roster = self._truth.state().roster
-        for server in roster.leaving():
+        for server in roster.list_leaving():
             yield Unfinished(ServerDrained.kind, roster.mode(server), "", roster.since_ns(server), 1)
         core = self._masters.core
         if core is not None and core.context.settled:
-            yield from core.open_repairs()
-            yield from core.open_moves()
+            yield from core.list_open_repairs()
+            yield from core.list_open_moves()
             return
         if missing := self._truth.shortfall().missing:
             yield Unfinished(Repair.kind, "", "", self._sim.now, missing)

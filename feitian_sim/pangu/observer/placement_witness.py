@@ -49,15 +49,15 @@ class PlacementWitness:
     def preloaded(self, context: MasterContext) -> None:
         """Publish the placement of every chunk or stripe of the dataset."""
         for chunk in range(context.state.chunks.count if self.is_active else 0):
-            if context.members(chunk)[0] == chunk:
-                self.placed(context, "preload", chunk, context.group(chunk), ())
+            if context.list_members(chunk)[0] == chunk:
+                self.placed(context, "preload", chunk, context.list_holders(chunk), ())
                 self._emit_disks(chunk)
 
     def placed(
         self, context: MasterContext, cause: str, chunk: int, servers: Sequence[int], avoided: Collection[int]
     ) -> None:
         """Publish a decision of a master; see :attr:`.MasterContext.on_placed`."""
-        policy = context.stripe_policy if cause == "coding" else context.policy_of(chunk)
+        policy = context.stripe_policy if cause == "coding" else context.get_policy(chunk)
         rule, target = _rule(policy), servers[0]
         if cause not in ("repair", "move"):
             for place, target in enumerate(servers):
@@ -68,7 +68,7 @@ class PlacementWitness:
                     return
             self._emit(cause, chunk, target, "", [])
             return
-        members = context.members(chunk)
+        members = context.list_members(chunk)
         listed = [(member, server) for member in members for server in context.locations.servers(member)]
         if cause == "move":
             listed.remove((chunk, servers[1]))
@@ -133,7 +133,7 @@ class PlacementWitness:
             return
         disks = [
             self._machines[server].disks[replica.disk].name
-            for member in core.context.members(chunk)
+            for member in core.context.list_members(chunk)
             for server in core.context.locations.servers(member)
             if (replica := self._local_replicas[server].store.get(member)) is not None
         ]

@@ -32,7 +32,7 @@ class RepairLimitMonitor:
         """Record the current repair state. Call after each master decision and when a term starts or ends."""
         self._account()
         core = self._masters.core
-        running, waits_for = (0, limits.NONE) if core is None else core.repair_state()
+        running, waits_for = (0, limits.NONE) if core is None else core.get_repair_state()
         if running and waits_for != limits.STARTS:
             self._limit = limits.RUNNING
         else:

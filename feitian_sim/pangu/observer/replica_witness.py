@@ -65,7 +65,7 @@ class ReplicaWitness:
                 is_listed = core is not None and is_known and server in core.context.locations.servers(chunk)
                 self._emit(replicas, chunk, "ended", is_listed)
         if core is not None and facts.wants(BlocksHeld):
-            for _, files in core.context.state.namespace.made():
+            for _, files in core.context.state.namespace.list_directories():
                 for path, _ in files:
                     self._emit_blocks(path)
 

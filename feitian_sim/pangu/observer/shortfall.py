@@ -76,7 +76,9 @@ class Shortfall:
     @property
     def unreadable(self) -> int:
         """The number of file chunks that hold data, and cannot be read or decoded or are below the minimum."""
-        return sum(self._levels()[-self._minimum.replicas :]) + (0 if self._stripes is None else self._stripes.unreadable)
+        return sum(self._levels()[-self._minimum.replicas :]) + (
+            0 if self._stripes is None else self._stripes.list_unreadable
+        )
 
     @property
     def has_blocked(self) -> bool:
@@ -160,7 +162,7 @@ class Shortfall:
                     self._chunks[now] += 1
 
     def _missing(self, good: Counts, chunks: slice | Ints) -> Counts:
-        counts = self._table.complete(chunks)
+        counts = self._table.are_complete(chunks)
         if self._stripes is not None:
             counts &= ~self._table.coded[chunks]
         missing = np.clip(self._replicas - good[chunks], 0, self._replicas)
@@ -199,7 +201,7 @@ class StripeShortfall:
     @property
     def under_replicated(self) -> int:
         """The number of file chunks whose stripe is missing a fragment."""
-        return sum(len(self._stripes.of_files(stripe)) for stripe in self._short)
+        return sum(len(self._stripes.find_file_chunks(stripe)) for stripe in self._short)
 
     def short_among(self, chunks: Ints) -> int:
         """Count the given chunks whose stripe is missing a fragment."""
@@ -212,10 +214,10 @@ class StripeShortfall:
         stripes, self._members = self._stripes, None
         for stripe in stripes.stripes_of(changed.tolist()):
             self._count(self._short.pop(stripe, (0, False, 0)), -1)
-            missing = stripes.missing(stripe, good)
+            missing = stripes.find_missing(stripe, good)
             if missing and self._chunks.knows(stripes.members(stripe)[0]):
                 is_blocked = missing.bit_count() > self._max_missing
-                unreadable = stripes.of_files(stripe) if is_blocked else stripes.unreadable(stripe, missing)
+                unreadable = stripes.find_file_chunks(stripe) if is_blocked else stripes.list_unreadable(stripe, missing)
                 found = missing.bit_count(), stripes.code.margin(missing) <= 0, len(unreadable)
                 self._short[stripe] = found
                 self._count(found, 1)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.content.extents import Extent
-from feitian_sim.pangu.content.stripes import decoded, sealed_part
+from feitian_sim.pangu.content.stripes import cut_to_sealed_length, decode_piece
 from feitian_sim.pangu.facts.stripes import StripeStatus
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.messages.stripes import NONE, StripePlace
@@ -37,7 +37,7 @@ class StripeOnDisks:
         for server, replicas in self._local_replicas.items():
             replica = replicas.store.get(chunk)
             if replica is not None and replicas.is_intact(chunk, version) and replica.length_bytes >= length_bytes:
-                found[server] = sealed_part(replica.extents, length_bytes)
+                found[server] = cut_to_sealed_length(replica.extents, length_bytes)
         return found
 
     @property
@@ -51,7 +51,7 @@ class StripeOnDisks:
         if reads is None:
             return None
         read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
-        return decoded(self._code, self._place, piece, read)
+        return decode_piece(self._code, self._place, piece, read)
 
     def as_fact(self, locations: Locations, view: ClusterView, per_machine: int, blocked: int) -> StripeStatus:
         """Return a trace fact that compares the stripe's fragments on disk with the master's ``locations``."""

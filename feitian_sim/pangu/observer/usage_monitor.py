@@ -50,7 +50,7 @@ class UsageMonitor:
     def _list_waits(self) -> Iterator[tuple[str, int]]:
         if (core := self._masters.core) is None:
             return
-        running, waits_for = core.repair_state()
+        running, waits_for = core.get_repair_state()
         if running or waits_for == STARTS:
             yield "repair", waits_for
         planner = core.context.repair

@@ -62,12 +62,12 @@ class PieceReads(Pieces):
         self._left = len(requests)
         self.calls = []
         for piece, request in requests.items():
-            ended = partial(self._ended, piece)
+            ended = partial(self._on_read_ended, piece)
             self.calls.append(endpoint.call(address_of(stripe.servers[piece]), request, deadline_ns, ended, ended))
         if not requests:
             on_done(self)
 
-    def _ended(self, piece: int, reply: ChunkPulled | PullRefused | CallError) -> None:
+    def _on_read_ended(self, piece: int, reply: ChunkPulled | PullRefused | CallError) -> None:
         self.add(piece, reply)
         self._left -= 1
         if not self._left:

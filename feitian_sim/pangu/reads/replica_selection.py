@@ -126,13 +126,13 @@ class ObservedReads:
         """See :meth:`Endpoint.call`."""
         endpoint, server, sent_ns = self._endpoint, self._servers[address], self._endpoint.now_ns
 
-        def ended(reply: Any) -> None:
+        def on_call_ended(reply: Any) -> None:
             outcome, now_ns = _OUTCOMES.get(type(reply), "rejected"), endpoint.now_ns
             self._selector.ended(ReadResult(server, outcome, now_ns - sent_ns, request.length_bytes), now_ns)
             (on_error if outcome == "failed" else on_reply)(reply)
 
         self._selector.sent(server, sent_ns)
-        return endpoint.call(address, request, deadline_ns, ended, ended)
+        return endpoint.call(address, request, deadline_ns, on_call_ended, on_call_ended)
 
     def query(self, address: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
         """See :meth:`Endpoint.query`."""

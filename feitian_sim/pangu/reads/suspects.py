@@ -19,16 +19,16 @@ class SuspectList:
         self._for_ns = for_ns
         self._until_ns: dict[int, int] = {}
 
-    def failed(self, servers: Iterable[int], now_ns: int) -> None:
+    def suspect(self, servers: Iterable[int], now_ns: int) -> None:
         """Suspect servers that have failed a request."""
         for server in servers:
             self._until_ns[server] = now_ns + self._for_ns
 
-    def answered(self, server: int) -> None:
+    def clear(self, server: int) -> None:
         """Stop suspecting a server, because it has answered a request."""
         self._until_ns.pop(server, None)
 
-    def avoided(self, now_ns: int) -> tuple[int, ...]:
+    def list_suspects(self, now_ns: int) -> tuple[int, ...]:
         """Servers that are suspected now."""
         if not self._until_ns:
             return ()

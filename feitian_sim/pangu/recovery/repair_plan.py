@@ -87,7 +87,7 @@ def find_height(tree: Tree) -> int:
     return height if reached == len(tree) else -1
 
 
-def checked_trees(plan: RepairPlan, repair: PieceRepair) -> tuple[Tree, ...]:
+def route_and_check(plan: RepairPlan, repair: PieceRepair) -> tuple[Tree, ...]:
     """Return the trees of ``plan`` for a repair. Raises ScenarioError if they are invalid."""
     trees = plan.route(repair)
     where = f"{place_of(plan, 'route')}: pangu.coding.repair_plan: {type(plan).__name__}.route returned"

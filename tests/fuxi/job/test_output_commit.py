@@ -87,7 +87,7 @@ def _submit(**options: Any) -> JobHarness:
 
 def _count_files(harness: JobHarness) -> dict[str, int]:
     namespace = harness.pangu.masters.core.context.state.namespace
-    return {directory: len(files) for directory, files in namespace.made() if files}
+    return {directory: len(files) for directory, files in namespace.list_directories() if files}
 
 
 def _run_into_commit(harness: JobHarness) -> None:

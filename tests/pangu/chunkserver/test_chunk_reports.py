@@ -54,7 +54,7 @@ def test_what_has_changed_leads_from_one_full_report_to_the_next():
     for _ in range(40):
         for _ in range(draws.integers(8)):
             step()
-        chunks, versions, lengths, gone = (column.tolist() for column in replicas.changed_since(read))
+        chunks, versions, lengths, gone = (column.tolist() for column in replicas.list_changed_since(read))
         read = len(replicas.store.changes)
         known |= {chunk: [version, length] for chunk, version, length in zip(chunks, versions, lengths, strict=True)}
         known = {chunk: rest for chunk, rest in known.items() if chunk not in gone}
@@ -150,7 +150,7 @@ def test_a_server_that_registers_before_it_has_made_a_new_replica_keeps_its_plac
         reported = core.handle(3, hello, 1)
         assert not [effect for effect in reported if isinstance(effect, Emit) and isinstance(effect.fact, ChunkLost)]
     for order in orders:
-        core.answered(order.server, order.message, VersionTaken(order.message.chunk, 1, 0), 2)
+        core.on_reply(order.server, order.message, VersionTaken(order.message.chunk, 1, 0), 2)
     servers = core.context.locations.servers(orders[0].message.chunk)
     assert sorted(servers) == sorted(order.server for order in orders)
     # From then on a server that does not report its replica has lost it.
@@ -165,7 +165,7 @@ def test_a_new_replica_of_a_random_access_file_is_not_stale_while_the_others_are
     orders = [effect for effect in made if isinstance(effect, Send)]
     chunk, nothing = orders[0].message.chunk, np.zeros(0, dtype=np.int64)
     for order in orders[:2]:
-        core.answered(order.server, order.message, VersionTaken(chunk, order.message.version, MIB), 1)
+        core.on_reply(order.server, order.message, VersionTaken(chunk, order.message.version, MIB), 1)
     row = np.array([chunk]), np.array([orders[0].message.version]), np.array([MIB])
     report = Holdings(orders[0].server, False, 1 << 40, 0, *row, nothing, 7)
 
@@ -173,7 +173,7 @@ def test_a_new_replica_of_a_random_access_file_is_not_stale_while_the_others_are
         return next(effect.message for effect in core.handle(2, report, 2) if isinstance(effect, Reply))
 
     assert (answer().drop.tolist(), answer().changes) == ([], 0)
-    core.answered(orders[2].server, orders[2].message, None, 3)
+    core.on_reply(orders[2].server, orders[2].message, None, 3)
     assert (answer().drop.tolist(), answer().changes) == ([], 7)
 
 
@@ -184,7 +184,7 @@ def test_a_late_registration_does_not_cost_a_replica_that_has_taken_the_new_vers
     (chunk,) = harness.chunks("/volume")
     server = harness.holders(chunk)[0]
     chunks, versions, lengths = harness.cell.local_replicas[server].holdings()
-    harness.core._replicas.dead(server, harness.sim.now)
+    harness.core._replicas.on_server_dead(server, harness.sim.now)
     report = Holdings(server, True, 1 << 40, 0, chunks, versions - 1, lengths, np.zeros(0, dtype=np.int64), 7)
     effects = harness.core.handle(0, report, harness.sim.now)
     answer = next(effect.message for effect in effects if isinstance(effect, Reply))
@@ -206,7 +206,7 @@ def test_a_late_registration_does_not_cost_an_ordinary_replica_either():
     harness, _, server, raise_version = _start_log()
     early = harness.cell.local_replicas[server].holdings()
     raise_version()
-    harness.core._replicas.dead(server, harness.sim.now)
+    harness.core._replicas.on_server_dead(server, harness.sim.now)
     report = Holdings(server, True, 1 << 40, 0, *early, np.zeros(0, dtype=np.int64), 7)
     effects = harness.core.handle(0, report, harness.sim.now)
     answer = next(effect.message for effect in effects if isinstance(effect, Reply))
@@ -253,7 +253,7 @@ def test_a_damaged_replica_has_one_retry_loop_while_no_master_answers(monkeypatc
         on_error(CallError("refused", ""))
 
     monkeypatch.setattr(server._registration.finder, "call", reject)
-    server._found_damaged(int(server.replicas.holdings()[0][0]))
+    server._on_damage_found(int(server.replicas.holdings()[0][0]))
     harness.run(59.5)
     # One attempt a second, from time 0.
     assert sum(isinstance(message, BadReplica) for message in attempts) == 60

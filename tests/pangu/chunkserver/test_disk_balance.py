@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from feitian_sim.kernel import MINUTE
-from feitian_sim.pangu.chunkserver.disk_balance import fullest_and_emptiest
+from feitian_sim.pangu.chunkserver.disk_balance import find_fullest_and_emptiest
 from tests.support.pangu.cell_harness import MIB, CellHarness
 
 REBALANCE = {"kind": "none", "disks": {"threshold": 0.05, "bandwidth": "40MB/s"}}
@@ -21,7 +21,7 @@ DISKS = st.lists(st.tuples(st.integers(0, 1000), st.just(1000) | st.just(4000)),
 @given(DISKS, st.floats(0.01, 0.5))
 def test_p6_the_largest_move_never_widens_the_difference(disks: list[tuple[int, int]], threshold: float):
     used, capacity = [disk for disk, _ in disks], [size for _, size in disks]
-    found = fullest_and_emptiest(used, capacity, threshold)
+    found = find_fullest_and_emptiest(used, capacity, threshold)
     ratios = np.array(used) / np.array(capacity)
     mean = sum(used) / sum(capacity)
     if found is None:
@@ -57,11 +57,11 @@ def test_p6_an_empty_disk_is_filled_from_its_neighbours():
     moves = after.table("pangu.disk_move")
     assert {row["server"] for row in moves} == {"r1/m0"}
     # No replica is anywhere else than before, none is lost, and the space is that of the replicas.
-    assert set(np.unique(after.core.context.locations.live(after.core.context.state.chunks.count))) == {3}
+    assert set(np.unique(after.core.context.locations.count_live(after.core.context.state.chunks.count))) == {3}
     for index, replicas in after.cell.local_replicas.items():
         chunks, _, lengths = replicas.holdings()
         assert replicas.used_bytes == lengths.sum()
-        assert chunks.tolist() == after.core.context.locations.held_by(index).tolist()
+        assert chunks.tolist() == after.core.context.locations.list_chunks_on(index).tolist()
         for disk in replicas.machine.disks:
             on_disk = replicas.store.on_disk(disk.index)
             assert disk.used_bytes == sum(replicas.store.get(chunk).length_bytes for chunk in on_disk.tolist())

@@ -71,7 +71,7 @@ def test_a_failed_disk_ends_its_group_and_the_next_one_restarts(sim, disk):
     commits = GroupCommit(sim.owner("p"))
     lost = _write(sim, commits, disk, 3)
     disk.fail("a test")
-    commits.disk_lost(disk)
+    commits.on_disk_lost(disk)
     disk.replace()
     ended = _write(sim, commits, disk, 2)
     sim.run()

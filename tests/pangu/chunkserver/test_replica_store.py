@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
-from feitian_sim.pangu.content.extents import DATASET, Extent, checksum, dataset_extents, rotten
+from feitian_sim.pangu.content.extents import DATASET, Extent, checksum, dataset_extents, flip_bits
 
 
 def rows(*chunks: int, disk: int = 0) -> tuple[np.ndarray, ...]:
@@ -33,7 +33,7 @@ def test_p11_the_checksum_is_a_real_crc32c_over_the_extents():
     # The check value of CRC-32C (Castagnoli) for "123456789", RFC 3720 appendix B.4's polynomial.
     assert google_crc32c.value(b"123456789") == 0xE3069283
     one, other = Extent("w", 1, 0, 12), Extent("w", 11, 0, 2)
-    assert one.encoded() != other.encoded()
+    assert one.encode() != other.encode()
     assert checksum((one, other)) != checksum((other, one))
 
 
@@ -49,14 +49,14 @@ def test_p11_rot_and_bad_sectors_are_found_by_reading_and_in_no_other_way():
 
 def test_p11_a_value_is_under_the_checksum_and_is_damaged_with_its_bytes():
     record = Extent("w", 1, 0, 12, b"k=5")
-    assert len({extent.encoded() for extent in (record, Extent("w", 1, 0, 12), Extent("w", 1, 0, 12, b"k=6"))}) == 3
-    (damaged,) = rotten((record,), 0.3)
+    assert len({extent.encode() for extent in (record, Extent("w", 1, 0, 12), Extent("w", 1, 0, 12, b"k=6"))}) == 3
+    (damaged,) = flip_bits((record,), 0.3)
     assert damaged.value == b"k=4"
     assert checksum((damaged,)) != checksum((record,))
 
 
 def test_an_empty_replica_cannot_rot():
-    assert rotten((), 0.3) == ()
+    assert flip_bits((), 0.3) == ()
 
 
 def test_rows_hold_the_content_of_the_rule():
@@ -83,7 +83,7 @@ def test_a_row_that_is_written_to_becomes_its_own():
     assert held.raise_version(5, 2, 1) == 100
     assert held.extend(5, 2, 0, (Extent("w", 2, 0, 11),)) == 111
     assert len(held) == 5
-    assert held.untouched(np.array([3, 5, 8]))[0].tolist() == [True, False, False]
+    assert held.find_untouched(np.array([3, 5, 8]))[0].tolist() == [True, False, False]
     assert held.raise_version(5, 1, 1) is None
     assert held.raise_version(99, 2, 1) is None
 

@@ -43,7 +43,7 @@ def inject(harness: CellHarness, how: str) -> tuple[str, list[int], Any]:
         what, undo = disk.contents.go_stale(0.3, 0.5)
         assert what
     assert disk.used_bytes == used_bytes
-    hit = replicas.damaged_chunks()
+    hit = replicas.list_damaged()
     assert len(hit) == (2 if how == "misdirect" else 1)
     return replicas.machine.name, hit, undo
 

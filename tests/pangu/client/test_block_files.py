@@ -387,10 +387,10 @@ def test_p13_a_client_backs_off_while_its_replicas_cannot_be_compared(monkeypatc
     harness = CellHarness(**QUICK)
     harness.do(opened(harness).close())
     (file,) = harness.do(harness.client(name="next").open_blocks("/v"))
-    until_ns, failures = harness.sim.now + 3 * SECOND, BlockChunk._failures
+    until_ns, failures = harness.sim.now + 3 * SECOND, BlockChunk._find_failures
     monkeypatch.setattr(
         BlockChunk,
-        "_failures",
+        "_find_failures",
         lambda chunk, replies, kind: tuple(replies) if harness.sim.now < until_ns else failures(chunk, replies, kind),
     )
     harness.do(file.read(0, BLOCK))

@@ -117,7 +117,7 @@ def test_appends_continue_when_the_primary_dies():
 
     harness.do(*(appends(client, 2) for client in clients))
     (chunk,) = harness.chunks("/log")
-    primary = harness.core.context.leases.current(chunk, harness.sim.now).servers[0]
+    primary = harness.core.context.leases.get_current(chunk, harness.sim.now).servers[0]
     harness.at(harness.sim.now / 1e9 + 0.05, harness.machine(primary).crash, "a test")
     alive = [
         client for client, name in zip(clients, ("r0/m1", "r1/m1"), strict=True) if harness.machine(primary).name != name

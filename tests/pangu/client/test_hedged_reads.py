@@ -115,7 +115,7 @@ def test_a_read_from_two_replicas_does_not_count_the_winner_of_a_hedge_twice():
     pause_server(harness, path.rank(place.servers)[0])
     answered: list[int] = []
     path._suspects = SimpleNamespace(avoided=lambda _: (), answered=answered.append)
-    harness.do(path.pull(place, 0, MIB, client._retry_state(), replicas=2))
+    harness.do(path.pull(place, 0, MIB, client._create_retry_state(), replicas=2))
     assert len(set(answered)) == 2
 
 
@@ -147,7 +147,7 @@ def test_a_server_that_lost_a_race_by_never_answering_is_avoided():
     silent = min(harness.holders(harness.chunks("/v")[0]))
     pause_server(harness, silent)
     assert _timed(harness, file.read(0, 4096))[0] < 0.1
-    assert silent in client._suspects.avoided(harness.sim.now)
+    assert silent in client._suspects.list_suspects(harness.sim.now)
 
 
 # Tied reads
@@ -256,7 +256,7 @@ def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
     path = next(
         name for name in map(harness.cell.dataset_path, range(4)) if harness.holders(harness.chunks(name)[0]) == [lost]
     )
-    client._suspects.failed((lost,), harness.sim.now)
+    client._suspects.suspect((lost,), harness.sim.now)
     for _ in range(5):
         harness.do(client.read_file(path))
     _occupy(harness, min(others))

@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.pangu.chunkserver.replica_store import Replica
-from feitian_sim.pangu.content.extents import Extent, checksum, rotten, unwritten
+from feitian_sim.pangu.content.extents import Extent, checksum, flip_bits, lose_write
 from feitian_sim.pangu.content.stored_extents import StoredExtents
 from feitian_sim.pangu.messages.master import Locate
 from tests.support.pangu.cell_harness import CellHarness
@@ -101,9 +101,9 @@ def test_adding_leaves_shorter_sequences_as_they_are():
     """Against lists that are copied: two grow from one, and none sees what was added to the other."""
     one, more = StoredExtents(extents(3)), extents(9)
     checksums = [checksum((extent,)) for extent in more]
-    longer = one.added(more[3:5], checksums[3:5])
-    other = one.added(more[5:6], checksums[5:6])
-    longest = longer.added(more[6:], checksums[6:])
+    longer = one.copy_with_appended(more[3:5], checksums[3:5])
+    other = one.copy_with_appended(more[5:6], checksums[5:6])
+    longest = longer.copy_with_appended(more[6:], checksums[6:])
     expected = [more[:3], more[:5], [*more[:3], more[5]], [*more[:5], *more[6:]]]
     for found, wanted in zip((one, longer, other, longest), expected, strict=True):
         assert list(found) == wanted
@@ -125,14 +125,14 @@ def test_a_part_has_the_extents_that_start_in_it():
             assert stored.part(start, until) == (first, tuple(whole[number] for number in wanted), True)
 
 
-@pytest.mark.parametrize("damaged", [rotten(extents(6), 0.5), unwritten(extents(6), 3, 4)])
+@pytest.mark.parametrize("damaged", [flip_bits(extents(6), 0.5), lose_write(extents(6), 3, 4)])
 def test_damage_is_seen_in_its_part_alone(damaged):
     whole = tuple(extents(3))
     replica = Replica(1, 0, whole, checksum(whole))
     more = extents(6)[3:]
-    grown = replica.extended(1, 0, more, [checksum((extent,)) for extent in more])
+    grown = replica.copy_with_appended(1, 0, more, [checksum((extent,)) for extent in more])
     assert grown.sound
-    hurt = grown.damaged(damaged)
+    hurt = grown.copy_with_damage(damaged)
     assert not hurt.sound
     sound = [hurt.extents.part(start, start + 1)[2] for start in (0, 10, 21, 33, 46, 60)]
     assert sound == [True, True, True, False, True, True]

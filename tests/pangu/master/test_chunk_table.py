@@ -59,7 +59,7 @@ def test_locations_agree_with_a_dict_of_lists(steps):
         assert locations.copies(chunk) == len(servers)
     for server in range(7):
         held = sorted(chunk for chunk, servers in model.items() if server in servers)
-        assert locations.held_by(server).tolist() == held
+        assert locations.list_chunks_on(server).tolist() == held
         assert locations.count_on(server) == len(held)
     chunks = [*model, 2000]
     assert locations.servers_of(chunks) == [locations.servers(chunk) for chunk in chunks]
@@ -84,8 +84,8 @@ def test_chunks_touched_since_a_time_are_known():
     locations = Locations(WIDTH)
     for chunk, now_ns in ((0, 1), (1, 2), (2, 3), (0, 4)):
         locations.touch(chunk, now_ns)
-    assert locations.untouched_since(np.array([0, 1, 2, 3]), 2).tolist() == [False, True, False, True]
-    assert locations.untouched_since(np.array([0, 1, 2, 3]), 4).tolist() == [True] * 4
+    assert locations.are_untouched_since(np.array([0, 1, 2, 3]), 2).tolist() == [False, True, False, True]
+    assert locations.are_untouched_since(np.array([0, 1, 2, 3]), 4).tolist() == [True] * 4
 
 
 def test_a_chunk_that_was_never_placed_has_no_locations():

@@ -65,8 +65,8 @@ def test_a_lease_ends_at_its_time_and_not_after():
     leases = Leases()
     lease = Lease(3, (1, 2, 4), until_ns=100)
     leases.grant(7, lease)
-    assert leases.current(7, 99) is lease
-    assert leases.current(7, 100) is None
+    assert leases.get_current(7, 99) is lease
+    assert leases.get_current(7, 100) is None
     leases.end(7)
-    assert leases.current(7, 0) is None
+    assert leases.get_current(7, 0) is None
     leases.end(7)

@@ -219,7 +219,7 @@ def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_t
     assert {row["server"] for row in harness.table("pangu.drained")} == {"r1/m1", "r2/m2"}
     assert set(redundancy(harness)) == {3}
     gone = [harness.machines.machine(name).index for name in ("r1/m1", "r2/m2")]
-    assert not any(len(harness.core.context.locations.held_by(server)) for server in gone)
+    assert not any(len(harness.core.context.locations.list_chunks_on(server)) for server in gone)
     assert not any(harness.machine(server).up for server in gone)
 
 
@@ -230,7 +230,9 @@ def test_p6_a_drain_that_no_place_can_take_says_why_and_drops_nothing():
     blocked = harness.table("pangu.drain_blocked")
     assert {row["server"] for row in blocked} == {"r2/m0", "r2/m1"}
     assert "4 servers in 2 racks accept replicas" in blocked[0]["reason"]
-    assert blocked[-1]["replicas"] == len(harness.core.context.locations.held_by(harness.machines.machine("r2/m1").index))
+    assert blocked[-1]["replicas"] == len(
+        harness.core.context.locations.list_chunks_on(harness.machines.machine("r2/m1").index)
+    )
     # Said once for each, not at every try.
     assert len(blocked) == 2
     assert all(machine.up for machine in harness.machines.machines)
@@ -277,7 +279,7 @@ def test_p6_chunks_that_cannot_go_yet_hold_up_nobody_behind_them():
     start_s = harness.sim.now / SECOND + 1
     harness.order(start_s, holder.name, "drain")
     harness.run(start_s + 300)
-    left = harness.core.context.locations.held_by(holder.index)
+    left = harness.core.context.locations.list_chunks_on(holder.index)
     assert len(left)
     assert (left % 3 != 0).all()
     assert not harness.table("pangu.drained")
@@ -331,7 +333,7 @@ def test_p6_readers_who_remember_a_decommissioned_machine_do_not_wait_for_it():
     client = harness.client("r1/m0")
     harness.order(60, "r1/m1", "decommission")
     paths = [harness.cell.dataset_path(number) for number in range(harness.cell.dataset_paths())]
-    mine = harness.core.context.locations.held_by(harness.machines.machine("r1/m1").index).tolist()
+    mine = harness.core.context.locations.list_chunks_on(harness.machines.machine("r1/m1").index).tolist()
     path = paths[mine[0]]
 
     def reads() -> Any:

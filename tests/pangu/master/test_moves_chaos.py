@@ -78,7 +78,7 @@ def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
         assert len(known) == 3 or not table.sealed[chunk]
     for replicas in harness.cell.local_replicas.values():
         assert replicas.used_bytes == replicas.holdings()[2].sum()
-    assert not context.state.roster.leaving()
+    assert not context.state.roster.list_leaving()
     assert len(harness.table("pangu.drained")) == 3
     assert not len(harness.core._migration.moves)
     assert context.view.clones_in.sum() == context.view.clones_out.sum() == 0

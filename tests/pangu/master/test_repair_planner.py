@@ -35,7 +35,7 @@ def planner(holders: list[tuple[int, ...]], racks=(2, 2, 2, 2), placement="rack-
 
 def started(made: RepairScheduler, allowed=lambda chunk: True) -> list[int]:
     clones = []
-    while (clone := made.next_clone(0, allowed)) is not None:
+    while (clone := made.start_next_clone(0, allowed)) is not None:
         clones.append(clone)
     return clones
 
@@ -69,7 +69,7 @@ def test_slots_of_servers_and_cluster_are_never_exceeded():
     assert made.planner.view.clones_out.max() == 2
     assert started(planner_with_limit := made) == []
     assert len(planner_with_limit.queue.waiting) == 26
-    assert made.done(clones[0].chunk, now_ns=0) is clones[0]
+    assert made.on_clone_ended(clones[0].chunk, now_ns=0) is clones[0]
     assert len(started(made)) == 1
     limited = planner([(0, 2)] * 30, per_server=9, per_cluster=3)
     limited.add(range(30), 0)
@@ -114,7 +114,7 @@ def test_a_chunk_is_restored_although_a_server_fails_each_clone(bad_source, bad_
         tried.append((clone.source, clone.target))
         if clone.source != bad_source and clone.target != bad_target:
             break
-        made.done(0, now_ns=0, failed=True)
+        made.on_clone_ended(0, now_ns=0, failed=True)
         made.add([0], 0)
     else:
         raise AssertionError(f"no clone could succeed: {tried}")
@@ -128,7 +128,7 @@ def test_a_server_is_retried_when_all_others_have_failed():
     for _ in range(6):
         (clone,) = started(made)
         targets.append(clone.target)
-        made.done(0, now_ns=0, failed=True)
+        made.on_clone_ended(0, now_ns=0, failed=True)
         made.add([0], 0)
     assert sorted(targets) == [1, 1, 1, 3, 3, 3]
 
@@ -152,7 +152,7 @@ def test_every_short_chunk_waits_or_runs_whatever_happens(steps):
                     running[clone.chunk] = clone
             case "finish" | "fail" if running:
                 _, clone = running.popitem()
-                made.done(clone.chunk, now_ns=0)
+                made.on_clone_ended(clone.chunk, now_ns=0)
                 if what == "finish":
                     made.chunks.locations.add(clone.chunk, clone.target)
                 if made.chunks.locations.copies(clone.chunk) < 3:
@@ -162,7 +162,7 @@ def test_every_short_chunk_waits_or_runs_whatever_happens(steps):
     # Whatever can be repaired now is, one round of slots after the other.
     for _ in range(200):
         for clone in [*running.values(), *started(made)]:
-            made.done(clone.chunk, now_ns=0)
+            made.on_clone_ended(clone.chunk, now_ns=0)
             made.chunks.locations.add(clone.chunk, clone.target)
             if made.chunks.locations.copies(clone.chunk) < 3:
                 made.add([clone.chunk], 0)
@@ -177,13 +177,13 @@ def test_lazy_repair_waits_for_a_second_loss_and_then_restores_all():
     made.add([0, 1], 0)
     (first,) = started(made)
     assert first.chunk == 1
-    made.done(1, now_ns=0)
+    made.on_clone_ended(1, now_ns=0)
     made.chunks.locations.add(1, first.target)
     made.add([1], 0)
     # Two copies are not below two, but what was started is finished.
     (second,) = started(made)
     assert second.chunk == 1
-    made.done(1, now_ns=0)
+    made.on_clone_ended(1, now_ns=0)
     made.chunks.locations.add(1, second.target)
     made.add([1], 0)
     assert started(made) == []
@@ -202,11 +202,11 @@ def test_a_delayed_repair_comes_in_its_time_and_at_once_for_the_last_copy():
     made.chunks.locations.add(2, 6)
     made.chunks.locations.remove(3, 4)
     made.add([3], 6_000_000_000)
-    assert made.next_clone(6_000_000_000, lambda chunk: True).chunk == 3
-    assert made.next_clone(9_999_999_999, lambda chunk: True) is None
-    clone = made.next_clone(10_000_000_000, lambda chunk: True)
+    assert made.start_next_clone(6_000_000_000, lambda chunk: True).chunk == 3
+    assert made.start_next_clone(9_999_999_999, lambda chunk: True) is None
+    clone = made.start_next_clone(10_000_000_000, lambda chunk: True)
     assert (clone.chunk, clone.queued_ns) == (0, 0)
-    assert made.next_clone(20_000_000_000, lambda chunk: True) is None
+    assert made.start_next_clone(20_000_000_000, lambda chunk: True) is None
     assert made.next_due_ns is None
     assert len(made.queue.waiting) == 0
 

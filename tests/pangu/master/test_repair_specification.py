@@ -61,7 +61,7 @@ class Recovery:
         chunk = self.draw.randrange(CHUNKS)
         holders = self.holders[chunk]
         if chunk in self.running:
-            self.planner.done(chunk, now_ns=0)
+            self.planner.on_clone_ended(chunk, now_ns=0)
             self.store(chunk, self.running.pop(chunk).target)
         elif len(holders) > 1:
             self.locations.remove(chunk, holders.pop(self.draw.randrange(len(holders))))
@@ -95,7 +95,7 @@ def test_the_most_urgent_of_the_possible_repairs_starts(order: str):
                 recovery.change()
             sealed = recovery.draw.sample(range(CHUNKS), CHUNKS - 2)
             possible = [chunk for chunk in recovery.waiting if chunk in sealed and recovery.list_routes(chunk)]
-            clone = recovery.planner.next_clone(0, sealed.__contains__)
+            clone = recovery.planner.start_next_clone(0, sealed.__contains__)
             if clone is None:
                 assert not possible, seed
                 continue

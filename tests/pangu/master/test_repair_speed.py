@@ -18,7 +18,7 @@ def test_the_time_to_restore_is_rounds_of_clones_through_the_cluster_s_slots(slo
         dataset={"bytes": "25600MiB", "file_size": "64MiB"},
         repair={"per_cluster": slots, "per_server": 4, "rate": "8MB/s", "dispatch_cost": "2s"},
     )
-    lost = len(harness.core.context.locations.held_by(3))
+    lost = len(harness.core.context.locations.list_chunks_on(3))
     harness.at(60, harness.machine(3).crash, "a test")
     harness.run(20_000)
     repairs = harness.table("pangu.repair")

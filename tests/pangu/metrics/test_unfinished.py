@@ -187,7 +187,7 @@ def test_chunks_without_a_living_copy_are_open_repairs_until_they_are_lost(injec
     harness.cell.open_work.publish()
     repairs = [row for row in harness.table("run.unfinished") if row["ends_as"] == "pangu.repair"]
     context = harness.core.context
-    live = context.locations.live(context.state.chunks.count)
+    live = context.locations.count_live(context.state.chunks.count)
     unavailable, lost = harness.table("pangu.chunk_unavailable"), harness.table("pangu.chunk_lost")
     assert len(unavailable) == (live == 0).sum() > 10
     assert len(lost) == (0 if injected is _crash else len(unavailable))

@@ -40,7 +40,7 @@ def test_the_shortfall_is_that_of_all_chunks(steps):
                 locations.add_many(np.arange(chunk, dtype=np.int64), server)
             case "look":
                 changed, locations.changed = locations.changed, []
-                shortfall.update(locations.live(table.count), [changed])
+                shortfall.update(locations.count_live(table.count), [changed])
                 there = [chunk for chunk in range(table.count) if table.present[chunk] and table.sealed[chunk]]
                 missing = [max(0, REPLICAS - locations.copies(chunk)) for chunk in there]
                 assert shortfall.by_level == [missing.count(level) for level in range(REPLICAS + 1)]

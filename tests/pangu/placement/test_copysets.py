@@ -58,7 +58,7 @@ def _simulate_sets(*settings: str) -> set[tuple[int, ...]]:
     master = platform.cell(PanguCell).masters.core
     assert master is not None
     context = master.context
-    groups = [context.group(chunk) for chunk in range(context.state.chunks.count)]
+    groups = [context.list_holders(chunk) for chunk in range(context.state.chunks.count)]
     # The last stripe of the dataset is incomplete.
     width = max(map(len, groups))
     assert sum(len(servers) < width for servers in groups) < width

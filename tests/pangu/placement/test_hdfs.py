@@ -101,7 +101,7 @@ def run_and_list_stripes(model: str, *settings: str) -> np.ndarray:
     platform.run()
     context = platform.cell(PanguCell).masters.core.context
     stripes = context.stripes.table
-    return np.array([context.group(stripes.members(stripe)[0]) for stripe in range(stripes.count)])
+    return np.array([context.list_holders(stripes.members(stripe)[0]) for stripe in range(stripes.count)])
 
 
 @pytest.mark.slow

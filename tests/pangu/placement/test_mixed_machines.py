@@ -119,7 +119,7 @@ def test_disks_of_one_machine_fill_to_the_same_share() -> None:
     # Within one replica, which is 0.001 of the small disk.
     assert shares == pytest.approx([0.2] * 3, abs=0.0011)
     for _ in range(250):
-        replicas.emptiest_disk(size).allocate(size)
+        replicas.find_emptiest_disk(size).allocate(size)
     shares = [disk.used_bytes / disk.capacity_bytes for disk in machine.disks]
     assert shares == pytest.approx([0.21] * 3, abs=0.001)
 

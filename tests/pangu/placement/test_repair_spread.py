@@ -13,7 +13,7 @@ from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.batched.copies.targets import Targets
 from feitian_sim.pangu.config.cell import PanguConfig, RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
-from feitian_sim.pangu.master.legal_targets import best_targets
+from feitian_sim.pangu.master.legal_targets import find_best_targets
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy, placement_from
@@ -84,7 +84,7 @@ def schedule_each(policy: PlacementPolicy, view: ClusterView, holders: tuple[int
     chunks = ChunkView(replicas=3, table=table, locations=locations, policy=policy, stripe_policy=policy)
     scheduler = RepairScheduler(config=RepairConfig(), chunks=chunks, view=view, stream=stream)
     scheduler.add(range(CHUNK_COUNT), 0)
-    return {clone.target for clone in iter(lambda: scheduler.next_clone(0, lambda _: True), None)}
+    return {clone.target for clone in iter(lambda: scheduler.start_next_clone(0, lambda _: True), None)}
 
 
 def plan_in_bulk(policy: PlacementPolicy, view: ClusterView, holders: tuple[int, ...], stream: Stream) -> set[int]:
@@ -113,4 +113,4 @@ def test_every_policy_repairs_on_a_legal_server(name: str, choose: Callable[...,
 def test_a_repair_waits_for_exactly_the_legal_servers(name: str) -> None:
     case = CASES[name]
     view = cluster([2] * case.racks, case.racks_per_power_domain, case.racks_per_zone)
-    assert set(np.flatnonzero(best_targets(SpreadRule(**case.spread), view, case.holders, 1))) == case.legal
+    assert set(np.flatnonzero(find_best_targets(SpreadRule(**case.spread), view, case.holders, 1))) == case.legal

@@ -38,7 +38,7 @@ def groups(harness: CellHarness) -> list[list[Any]]:
             for server in harness.holders(chunk)
             if harness.machine(server).up
         ]
-        for members in dict.fromkeys(tuple(context.members(chunk)) for chunk in known)
+        for members in dict.fromkeys(tuple(context.list_members(chunk)) for chunk in known)
     ]
 
 

@@ -67,7 +67,7 @@ def test_a_dataset_takes_the_space_of_its_code_and_a_short_stripe_has_all_pariti
 @pytest.mark.parametrize(("code", "racks"), [("rs-6-3", 9), ("lrc-12-2-2", 17)])
 def test_a_repair_reads_k_pieces_or_the_local_group_at_the_rate_of_repairs(code: str, racks: int):
     harness = coded(code, chunks=240, racks=racks, repair={"dispatch_cost": "0s"})
-    held = harness.core.context.locations.held_by(5).tolist()
+    held = harness.core.context.locations.list_chunks_on(5).tolist()
     harness.at(1, harness.machine(5).crash, "a test")
     harness.run(900)
     rebuilt = harness.table("pangu.piece_rebuilt")
@@ -328,7 +328,7 @@ def test_every_policy_places_replicas_and_stripes_side_by_side(kind: str):
     harness.settle(1)
     (stripe,) = harness.table("pangu.stripe_coded")
     context = harness.core.context
-    assert context.stripe_policy.satisfied(context.view, context.group(members(harness, stripe["stripe"])[0]))
+    assert context.stripe_policy.satisfied(context.view, context.list_holders(members(harness, stripe["stripe"])[0]))
     destroy(harness, harness.chunks("/a")[:1])
     harness.settle(5)
     assert_whole(harness, racks_differ=kind not in ("random", "cell"))

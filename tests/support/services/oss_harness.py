@@ -66,7 +66,12 @@ class OssHarness(CellHarness):
 
     def files(self) -> list[str]:
         """The files of OSS in Pangu."""
-        return [path for _, files in self.core.context.state.namespace.made() for path, _ in files if path[:5] == "/oss/"]
+        return [
+            path
+            for _, files in self.core.context.state.namespace.list_directories()
+            for path, _ in files
+            if path[:5] == "/oss/"
+        ]
 
 
 class Servers:

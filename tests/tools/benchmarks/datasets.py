@@ -81,6 +81,6 @@ def forgetting() -> float:
     for chunk in range(chunks):
         locations.touch(chunk, chunk)
     times.append(process_time())
-    locations.untouched_since(np.array([0, chunks - 1]), chunks - 2)
+    locations.are_untouched_since(np.array([0, chunks - 1]), chunks - 2)
     times.append(process_time())
     return (times[2] - times[1]) / (times[1] - times[0])

@@ -22,12 +22,12 @@ def test_a_failover_changes_no_outcome(family: str) -> None:
 
 @pytest.mark.slow
 def test_a_master_that_forgets_backfills_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    recover = MasterLog.fresh_state
+    recover = MasterLog.take_state
 
     def forget_groups(log: MasterLog) -> MasterState:
         state = recover(log)
         state.groups = GroupState()
         return state
 
-    monkeypatch.setattr(MasterLog, "fresh_state", forget_groups)
+    monkeypatch.setattr(MasterLog, "take_state", forget_groups)
     assert evaluate_case("backfill", seed=1, turn=0).cause == "the failover changes the pieces by disk"

@@ -131,10 +131,10 @@ class Drains(_Lane):
                 roster.set(server, "in-service", sim.now)
                 machine.switch_on()
             elif not roster.is_out(server):
-                if server not in roster.leaving():
+                if server not in roster.list_leaving():
                     sim.emit(DrainStarted(machine.name, action, self._table.held_by(server)))
                 roster.set(server, "draining" if action == "drain" else "decommissioning", sim.now)
-        self._scheduler.accepting[:] = roster.accepting(len(self._machines))
+        self._scheduler.accepting[:] = roster.find_accepting(len(self._machines))
         self._pause_ns = self._config.retry_after
         self._start_round()
 
@@ -148,7 +148,7 @@ class Drains(_Lane):
             self._round.cancel()
         self._moved = self._scheduler.lanes[DRAIN].pieces
         self._interruptions = self._scheduler.interruptions[DRAIN]
-        servers = [server for server in self.roster.leaving() if self._view.alive[server]]
+        servers = [server for server in self.roster.list_leaving() if self._view.alive[server]]
         held = [self._table.on_server(server) for server in servers]
         moves = np.full((sum(map(len, held)), 3), -1)
         if held:
@@ -201,11 +201,11 @@ class Drains(_Lane):
 
     def _check(self) -> None:
         """After a drain pass, finish the drains of empty servers and schedule another pass for the others."""
-        if not self.roster.leaving() or not self.is_idle or (self._round is not None and self._round.active):
+        if not self.roster.list_leaving() or not self.is_idle or (self._round is not None and self._round.active):
             return
         held = self._table.by_server(self._table.arrays.held)
         time_ns = self._scheduler.clock_ns
-        for server in self.roster.leaving():
+        for server in self.roster.list_leaving():
             is_for_good = self.roster.mode(server) == "decommissioning"
             if not held[server] and (self._view.alive[server] or is_for_good):
                 goal = "decommission" if is_for_good else "drain"
@@ -213,12 +213,12 @@ class Drains(_Lane):
                 self.roster.set(server, "retired" if is_for_good else "drained", time_ns)
                 self._sim.call_at(time_ns, self._sim.emit, reported)
                 self._sim.call_at(time_ns + self._config.linger, self._switch_off, server)
-        if self.roster.leaving():
+        if self.roster.list_leaving():
             # A pass that was cut short has not shown that the drain is blocked.
             was_interrupted = self._scheduler.interruptions[DRAIN] > self._interruptions
             is_blocked = self._scheduler.lanes[DRAIN].pieces == self._moved and not was_interrupted
             # A target refuses a copy if its free space is scattered over its disks.
-            for server in self.roster.leaving() if is_blocked and self._scheduler.copies.is_full.any() else ():
+            for server in self.roster.list_leaving() if is_blocked and self._scheduler.copies.is_full.any() else ():
                 if self._view.alive[server]:
                     self._report_blocked(server, int(held[server]), NO_ROOM)
             self._pause_ns = min(2 * self._pause_ns, DAY) if is_blocked else self._config.retry_after
@@ -232,7 +232,7 @@ class Drains(_Lane):
 
     def unfinished(self) -> Iterator[Unfinished]:
         """The drains that have not ended."""
-        for server in self.roster.leaving():
+        for server in self.roster.list_leaving():
             yield Unfinished(ServerDrained.kind, self.roster.mode(server), "", self.roster.since_ns(server), 1)
 
 

@@ -18,9 +18,9 @@ from feitian_sim.pangu.batched.copies.sampling import TARGETS_BUSY
 from feitian_sim.pangu.batched.copies.state import REPAIR, Copies
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import (
-    best_targets,
     choose_free_target,
     choose_least_busy,
+    find_best_targets,
     restrict_to_racks,
     stays_in_rack,
 )
@@ -162,7 +162,7 @@ class Targets:
             if policy.rule is None:
                 allowed = view.usable(holders, search.size_bytes)
             else:
-                allowed = best_targets(policy.rule, view, holders, search.size_bytes)
+                allowed = find_best_targets(policy.rule, view, holders, search.size_bytes)
             allowed = policy.restrict_targets(view, holders, allowed)
             near = allowed
             if search.is_first_repair and stays_in_rack(self._config, policy, holders):

@@ -37,7 +37,7 @@ _MAX_SHARE_RATIO = 4
 def _put_in_turn(
     table: Table, first: int, servers: Numbers, first_disk: Numbers, room_bytes: Ints, noise_bytes: Ints, turns: Ints
 ) -> int:
-    """Put the pieces from row ``first`` on disks, like ``LocalReplicas.disk_in_turn``. Return a full server or -1.
+    """Put the pieces from row ``first`` on disks, like ``LocalReplicas.choose_disk_in_turn``. Return a full server or -1.
 
     ``noise_bytes`` of each disk do not count in the comparison of fills.
     """

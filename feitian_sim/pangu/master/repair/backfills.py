@@ -41,7 +41,7 @@ from feitian_sim.pangu.recovery.backfill import BackfillPlan, Step, Wanted
 from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups, Blocks, find_blocks
 from feitian_sim.pangu.recovery.inactive_groups import Unfilled
 from feitian_sim.pangu.recovery.map_changes import create_map_changes
-from feitian_sim.pangu.recovery.repair_plan import TARGET, DirectRepair, PieceRepair, Tree, checked_trees
+from feitian_sim.pangu.recovery.repair_plan import TARGET, DirectRepair, PieceRepair, Tree, route_and_check
 
 #: While backfills run, chunks that join the queue are planned at most this often, since a plan covers all of them.
 _PLAN_EVERY_NS = SECOND
@@ -279,7 +279,7 @@ class BackfillScheduler(RepairScheduler):
         """Return whether a backfill is yet to move a replica of the chunk."""
         return self._move_steps[chunk] > 0
 
-    def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
+    def start_next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
         """Return the next repair to start, or None. Moves that can start are added to ``due_moves``."""
         self._advance(now_ns)
         self._review_full_disks()
@@ -289,18 +289,20 @@ class BackfillScheduler(RepairScheduler):
         for number in self._stalled:
             if self._has_free_slots(plan.steps[number]):
                 self._stalled.remove(number)
-                return self._start_step(number, now_ns, may_repair) or self.next_clone(now_ns, may_repair)
+                return self._start_step(number, now_ns, may_repair) or self.start_next_clone(now_ns, may_repair)
         while backfill.has_step(plan.queues):
             number = backfill.take_step(plan.backfills, plan.queues)
             if not self._has_free_slots(plan.steps[number]):
                 self._stalled.append(number)
             elif (clone := self._start_step(number, now_ns, may_repair)) is not None:
                 return clone
-        return super().next_clone(now_ns, may_repair)
+        return super().start_next_clone(now_ns, may_repair)
 
-    def done(self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
-        """See :meth:`.RepairScheduler.done`."""
-        clone = super().done(chunk, now_ns, failed=failed, at_fault=at_fault)
+    def on_clone_ended(
+        self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()
+    ) -> Clone | None:
+        """See :meth:`.RepairScheduler.on_clone_ended`."""
+        clone = super().on_clone_ended(chunk, now_ns, failed=failed, at_fault=at_fault)
         if not failed:
             self.queue.due_by_ns.pop(chunk, None)
         if clone is not None and clone.disk >= 0:
@@ -674,7 +676,7 @@ class BackfillScheduler(RepairScheduler):
     def _route(self, repair: PieceRepair, primary: int) -> tuple[Tree, ...]:
         """Return the trees of a rebuild. By default the primary gathers the pieces, or else the first helper."""
         if not isinstance(self.plan, DirectRepair):
-            return checked_trees(self.plan, repair)
+            return route_and_check(self.plan, repair)
         gatherer = primary if primary in repair.helpers else min(repair.helpers)
         return ({piece: TARGET if piece == gatherer else gatherer for piece in repair.helpers},)
 

@@ -56,13 +56,13 @@ class ChunkView:
     def count_missing(self, chunk: int) -> int:
         """Return how many replicas of the chunk, or pieces of its stripe, are missing."""
         if (stripes := self.get_stripes(chunk)) is not None:
-            return stripes.missing(stripes.table.place_of(chunk)[0]).bit_count()
+            return stripes.find_missing(stripes.table.place_of(chunk)[0]).bit_count()
         return max(0, self.replicas - self.locations.copies(chunk))
 
     def count_losses_left(self, chunk: int) -> int:
         """Return the minimum number of further losses that would destroy the chunk, or data of its stripe."""
         stripes = self.get_stripes(chunk)
-        return self.locations.copies(chunk) if stripes is None else stripes.losses_left(chunk)
+        return self.locations.copies(chunk) if stripes is None else stripes.count_losses_left(chunk)
 
     def is_repairable(self, chunk: int) -> bool:
         """Return whether the chunk exists, misses a copy, and has enough left to restore it from."""

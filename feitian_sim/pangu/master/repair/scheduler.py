@@ -30,7 +30,7 @@ from feitian_sim.pangu.placement.policy import PlacementImpossible
 from feitian_sim.pangu.recovery import repair_limits
 from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups
 from feitian_sim.pangu.recovery.inactive_groups import Unfilled
-from feitian_sim.pangu.recovery.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, checked_trees
+from feitian_sim.pangu.recovery.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, route_and_check
 
 
 class _Wait(Enum):
@@ -94,7 +94,7 @@ class RepairScheduler:
 
     @property
     def has_queued(self) -> bool:
-        """Whether :meth:`next_clone` may have something to do."""
+        """Whether :meth:`start_next_clone` may have something to do."""
         return self.queue.has_entries
 
     @property
@@ -148,7 +148,7 @@ class RepairScheduler:
     def note_full_disk(self, chunk: int, server: int, disk: int) -> None:
         """Record that a server has rejected the backfill of a chunk, because this disk of its own is full."""
 
-    def open_since(self) -> Iterator[tuple[int, int]]:
+    def list_open_since(self) -> Iterator[tuple[int, int]]:
         """Yield (chunk, time queued) for each chunk that is waiting for repair or being cloned."""
         yield from self.queue.waiting.items()
         for clone in self.slots.running.values():
@@ -195,7 +195,7 @@ class RepairScheduler:
         self._sources.forget(idle)
         self.queue.add(idle, now_ns, queued_ns)
 
-    def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
+    def start_next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
         """Return the next repair to start, with its slots taken, or None if none can start now."""
         self._advance(now_ns)
         if not self.queue.due_count or not self.slots.may_start(now_ns) or len(self.slots.running) >= self.limit:
@@ -213,7 +213,9 @@ class RepairScheduler:
             self._stalled_at = self.queue.due_count
         return None
 
-    def done(self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
+    def on_clone_ended(
+        self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()
+    ) -> Clone | None:
         """Release the slots of the chunk's finished or failed repair, and return that repair.
 
         ``at_fault`` lists the source servers that failed while a piece of a stripe was rebuilt.
@@ -299,7 +301,7 @@ class RepairScheduler:
     def _choose_piece(self, chunk: int) -> int:
         """Return the piece, or in place of one on a dead server, which may return, a destroyed one of its stripe."""
         locations = self.chunks.locations
-        absent = locations.absent(self.chunks.table.count)
+        absent = locations.count_absent(self.chunks.table.count)
         for member in self.chunks.list_members(chunk) if absent[chunk] else ():
             is_queued = member in self.queue.waiting and member not in self.queue.blocked.chunks
             is_destroyed = is_queued and not absent[member] and not locations.copies(member)
@@ -314,7 +316,7 @@ class RepairScheduler:
         free = self._sources.list_free(holders)
         busy = [server for server in holders if server not in free]
         avoided = self.failures.get_avoided(chunk)
-        reads = stripes.reads(chunk, stripe, view.clones_out, busy, avoided)
+        reads = stripes.choose_reads(chunk, stripe, view.clones_out, busy, avoided)
         if reads is None:
             fewest = stripe.repair_reads(stripes.code, stripe.chunks.index(chunk), stripe.missing) or ()
             self._sources.wait(chunk, holders, needed=min(len(fewest), stripes.code.data_count), is_rebuild=True)
@@ -328,7 +330,7 @@ class RepairScheduler:
             return _Wait.TARGET
         costs = self.plan.rank_servers(view, target)
         if not np.array_equal(costs, view.clones_out):
-            reads = stripes.reads(chunk, stripe, np.asarray(costs), busy, avoided) or reads
+            reads = stripes.choose_reads(chunk, stripe, np.asarray(costs), busy, avoided) or reads
         helpers = {piece: stripe.servers[piece] for piece in reads}
         repair = PieceRepair(self.chunks.get_length_bytes(chunk), helpers, target, view)
         return self._start(
@@ -338,7 +340,7 @@ class RepairScheduler:
             target=target,
             stripe=stripe,
             reads=stripe.to_ranges(stripes.code, reads),
-            trees=checked_trees(self.plan, repair) if reads else ({},),
+            trees=route_and_check(self.plan, repair) if reads else ({},),
         )
 
     def _choose_target(self, chunk: int, holders: tuple[int, ...], sources: list[int]) -> int | None:

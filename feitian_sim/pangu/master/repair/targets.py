@@ -17,9 +17,9 @@ import numpy as np
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import (
-    best_targets,
     choose_free_target,
     choose_least_busy,
+    find_best_targets,
     restrict_to_racks,
     stays_in_rack,
     without,
@@ -121,7 +121,7 @@ class TargetChooser:
         rule = self._chunks.get_policy(chunk).rule
         if rule is None:
             return bool(self._view.find_copy_targets(holders, length_bytes).any())
-        return bool(best_targets(rule, self._view, holders, length_bytes).any())
+        return bool(find_best_targets(rule, self._view, holders, length_bytes).any())
 
     def lacks_space(self, chunk: int) -> bool:
         """Return whether all possible targets of a chunk are full."""
@@ -137,9 +137,9 @@ class TargetChooser:
         if rule is None:
             return np.bincount(holders, minlength=view.count) > 0
         length_bytes = self._chunks.get_length_bytes(chunk)
-        best = best_targets(rule, view, holders, length_bytes, self._failures.list_abandoned_targets(chunk))
+        best = find_best_targets(rule, view, holders, length_bytes, self._failures.list_abandoned_targets(chunk))
         if not best.any():
-            best = best_targets(rule, view, holders, length_bytes)
+            best = find_best_targets(rule, view, holders, length_bytes)
         for move in map(self.move_of, self._chunks.list_members(chunk)):
             if move is not None and move.source in holders:
                 # If no server suits both outcomes of the move, the repair goes first and the move is rejected.

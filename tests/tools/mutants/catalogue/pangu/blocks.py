@@ -16,9 +16,9 @@ from tests.tools.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
 _BLOCKS = "scenarios/check/blocks.yaml"
-_served = BlockReplicas._served
+_served = BlockReplicas._find_or_reject
 _find_open = BlockReplicas._find_open
-_failures = BlockChunk._failures
+_failures = BlockChunk._find_failures
 
 
 def any_version(patch: Patch, hit: Hit) -> None:
@@ -59,7 +59,7 @@ def _last_to_come_wins(patch: Patch, hit: Hit) -> None:
 
 def _flushed_before_the_sync(patch: Patch, hit: Hit) -> None:
     def serve_flush(self: BlockReplicas, call: Any) -> None:
-        if self._served(call) is not None:
+        if self._find_or_reject(call) is not None:
             hit()
             call.reply(BlocksTaken())
 
@@ -99,11 +99,11 @@ def _two_of_three(patch: Patch, hit: Hit) -> None:
             return None
         return _failures(self, replies, expected)
 
-    patch.setattr(BlockChunk, "_failures", failures)
+    patch.setattr(BlockChunk, "_find_failures", failures)
 
 
 def _read_before_it_is_whole(patch: Patch, hit: Hit) -> None:
-    reported = BlockRequests._reported
+    reported = BlockRequests._describe_chunk
 
     def early(self: BlockRequests, chunk: int) -> Any:
         opened = reported(self, chunk)
@@ -118,8 +118,8 @@ def _read_before_it_is_whole(patch: Patch, hit: Hit) -> None:
             return replace(found, is_joining=False)
         return found
 
-    patch.setattr(BlockRequests, "_reported", early)
-    patch.setattr(BlockReplicas, "_served", served)
+    patch.setattr(BlockRequests, "_describe_chunk", early)
+    patch.setattr(BlockReplicas, "_find_or_reject", served)
 
 
 def _anybody_continues(patch: Patch, hit: Hit) -> None:

@@ -164,7 +164,7 @@ def _sealed_at_the_longest(patch: Patch, hit: Hit) -> None:
             grant.taken = dict.fromkeys(grant.taken, longest)
         return longest
 
-    patch.setattr(ChunkRequests, "_acknowledged_bytes", longest)
+    patch.setattr(ChunkRequests, "_bound_acknowledged_bytes", longest)
 
 
 def _given_up_in_doubt(patch: Patch, hit: Hit) -> None:
@@ -219,17 +219,17 @@ def _own_disk_not_waited_for(patch: Patch, hit: Hit) -> None:
 
 
 def _all_taken_for_damaged(patch: Patch, hit: Hit) -> None:
-    bad = ReplicaTracker.bad
+    bad = ReplicaTracker.on_bad_replica
 
     def reported(self: ReplicaTracker, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
         effects: list[Effect] = []
         for server in self._context.locations.servers(message.chunk):
             if server != message.server:
                 hit()
-                effects += self.damaged(message.chunk, server, message.by, now_ns)
+                effects += self.on_damage_found(message.chunk, server, message.by, now_ns)
         return [*effects, *bad(self, ticket, message, now_ns)]
 
-    patch.setattr(ReplicaTracker, "bad", reported)
+    patch.setattr(ReplicaTracker, "on_bad_replica", reported)
 
 
 class _Unchecked:
@@ -240,7 +240,7 @@ class _Unchecked:
         self._hit = hit
 
     def stored(self, chunk: int) -> Stored | None:
-        found: Stored | None = self._replicas.stored(chunk)
+        found: Stored | None = self._replicas.get_stored(chunk)
         if found is None or found.sound:
             return found
         self._hit()
@@ -276,7 +276,7 @@ def _sorted_extents(patch: Patch, hit: Hit) -> None:
 
 
 def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
-    holdings = ReplicaTracker.holdings
+    holdings = ReplicaTracker.on_chunk_report
 
     def reported(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> list[Effect]:
         context = self._context
@@ -290,7 +290,7 @@ def _others_dropped_for_a_returning_one(patch: Patch, hit: Hit) -> None:
                     return [*effects, *(context.drop(other, (chunk,)) for other in others)]
         return effects
 
-    patch.setattr(ReplicaTracker, "holdings", reported)
+    patch.setattr(ReplicaTracker, "on_chunk_report", reported)
 
 
 # Repair and scrubbing
@@ -355,7 +355,7 @@ def _reserved_space_is_kept(patch: Patch, hit: Hit) -> None:
 
 
 def _old_report_is_believed(patch: Patch, hit: Hit) -> None:
-    holdings, untouched = ReplicaTracker.holdings, Locations.untouched_since
+    holdings, untouched = ReplicaTracker.on_chunk_report, Locations.are_untouched_since
 
     def all_of_them(self: Locations, chunks: Any, time_ns: int) -> Any:
         if not untouched(self, chunks, time_ns).all():
@@ -364,10 +364,10 @@ def _old_report_is_believed(patch: Patch, hit: Hit) -> None:
 
     def believed(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> Any:
         with Patch.context() as meanwhile:
-            meanwhile.setattr(Locations, "untouched_since", all_of_them)
+            meanwhile.setattr(Locations, "are_untouched_since", all_of_them)
             return holdings(self, ticket, report, now_ns)
 
-    patch.setattr(ReplicaTracker, "holdings", believed)
+    patch.setattr(ReplicaTracker, "on_chunk_report", believed)
 
 
 def _drain_overlooks_open_chunks(patch: Patch, hit: Hit) -> None:
@@ -375,7 +375,7 @@ def _drain_overlooks_open_chunks(patch: Patch, hit: Hit) -> None:
 
     def of_sealed_ones(self: Drains, drain: Drain) -> bool:
         context = self._context
-        held = context.locations.held_by(drain.server)
+        held = context.locations.list_chunks_on(drain.server)
         if len(held) and not context.state.chunks.sealed[held].any():
             hit()
             return not context.view.clones_in[drain.server]

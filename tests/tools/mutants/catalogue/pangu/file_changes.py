@@ -84,7 +84,7 @@ _reclaim = FileRequests.reclaim
 
 
 def _cut_chunks_read_whole(patch: Patch, hit: Hit) -> None:
-    parts = read_operations._parts
+    parts = read_operations._split_range
 
     def whole(places: Any, offset: int, end: int | None) -> Any:
         found = parts(places, offset, end)
@@ -93,7 +93,7 @@ def _cut_chunks_read_whole(patch: Patch, hit: Hit) -> None:
             return [(position, skip, -1) for position, skip, _ in found]
         return found
 
-    patch.setattr(read_operations, "_parts", whole)
+    patch.setattr(read_operations, "_split_range", whole)
 
 
 MUTANTS: tuple[Mutant, ...] = (

@@ -21,7 +21,7 @@ _m = Mutant
 _CHUNKS = "scenarios/check/chunks.yaml"
 _RETURNS = "scenarios/check/returns.yaml"
 _length_for_write = LocalReplicas.length_for_write
-_good = ReplicaTracker._good
+_good = ReplicaTracker._find_valid
 
 
 def _older_versions_accepted(patch: Patch, hit: Hit) -> None:
@@ -37,7 +37,7 @@ def _older_versions_accepted(patch: Patch, hit: Hit) -> None:
 
 def _clones_are_not_requested_again(patch: Patch, hit: Hit) -> None:
     started: dict[int, dict[int, None]] = {}
-    next_clone = RepairScheduler.next_clone
+    next_clone = RepairScheduler.start_next_clone
 
     def once(self: RepairScheduler, now_ns: int, may_repair: Callable[[int], bool]) -> Any:
         clone = next_clone(self, now_ns, lambda chunk: chunk not in started.get(id(self), {}) and may_repair(chunk))
@@ -55,7 +55,7 @@ def _clones_are_not_requested_again(patch: Patch, hit: Hit) -> None:
         init(self, *args, **named)
 
     patch.setattr(RepairScheduler, "__init__", fresh)
-    patch.setattr(RepairScheduler, "next_clone", once)
+    patch.setattr(RepairScheduler, "start_next_clone", once)
 
 
 def _anywhere(patch: Patch, hit: Hit) -> None:
@@ -74,10 +74,10 @@ def _acknowledged_before_all(patch: Patch, hit: Hit) -> None:
             session.failed.clear()
         _committed(self, session)
 
-    patch.setattr(Primary, "_committed", committed)
+    patch.setattr(Primary, "_on_committed", committed)
 
 
-_committed = Primary._committed
+_committed = Primary._on_committed
 
 
 def _answers_before_the_log(patch: Patch, hit: Hit) -> None:
@@ -105,7 +105,7 @@ def _every_report_is_good(patch: Patch, hit: Hit) -> None:
             hit()
         return np.asarray(known)
 
-    patch.setattr(ReplicaTracker, "_good", good)
+    patch.setattr(ReplicaTracker, "_find_valid", good)
 
 
 MUTANTS: tuple[Mutant, ...] = (

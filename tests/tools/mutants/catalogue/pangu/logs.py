@@ -150,7 +150,7 @@ def _sealed_at_the_least(patch: Patch, hit: Hit) -> None:
             hit()
         return min(grant.taken.values(), default=None)
 
-    patch.setattr(ChunkRequests, "_acknowledged_bytes", minimum)
+    patch.setattr(ChunkRequests, "_bound_acknowledged_bytes", minimum)
 
 
 MUTANTS: tuple[Mutant, ...] = (

@@ -20,11 +20,11 @@ _CLONES_UNCHECKED = edit(
     ReplicaReads._serve, "elif not stored.sound:", "elif not stored.sound and not request.into_disk:"
 )
 _SECTORS_IGNORED = edit(
-    LocalReplicas.stored, "= replica.sound and served,", "= checksum(replica.extents) == replica.crc and served,"
+    LocalReplicas.get_stored, "= replica.sound and served,", "= checksum(replica.extents) == replica.crc and served,"
 )
 _BLOCKS_UNCHECKED = edit(BlockReplicas._read, "not self._are_sound(request.chunk, blocks)", "False")
 _CLONE_REVERSED = edit(
-    Cloning._synced, "pulled.extents, pulled.crc)", "pulled.extents[::-1], checksum(pulled.extents[::-1]))"
+    Cloning._on_synced, "pulled.extents, pulled.crc)", "pulled.extents[::-1], checksum(pulled.extents[::-1]))"
 )
 _PADDED = edit(
     ReplicaStore.extend,
@@ -42,26 +42,26 @@ _FLUSH_NOT_SYNCED = edit(
     "if found is not None and len(found.recent) == 1:\n        call.reply(BlocksTaken())\n    elif found is not None:",
 )
 
-_ENOUGH = "enough = context.missing(fresh) <= 0"
-_ITSELF_COUNTED = edit(ReplicaTracker.holdings, _ENOUGH, "enough = context.missing(fresh) <= 1")
+_ENOUGH = "enough = context.count_missing(fresh) <= 0"
+_ITSELF_COUNTED = edit(ReplicaTracker.on_chunk_report, _ENOUGH, "enough = context.count_missing(fresh) <= 1")
 _DEAD_COUNTED = edit(
-    ReplicaTracker.holdings,
+    ReplicaTracker.on_chunk_report,
     _ENOUGH,
     "silent = sum(np.isin(fresh, held) for one, held in self._absent_on.items() if one != server)\n"
-    "    enough = context.missing(fresh) <= silent",
+    "    enough = context.count_missing(fresh) <= silent",
 )
 _CLONES_COUNTED = edit(
-    ReplicaTracker.holdings,
+    ReplicaTracker.on_chunk_report,
     _ENOUGH,
-    "enough = context.missing(fresh) <= [context.repair.slots.running.get(one) is not None for one in fresh.tolist()]",
+    "enough = context.count_missing(fresh) <= [context.repair.slots.running.get(one) is not None for one in fresh.tolist()]",
 )
 _DAMAGED_COUNTED = edit(
-    ReplicaTracker.holdings,
+    ReplicaTracker.on_chunk_report,
     _ENOUGH,
-    "enough = context.missing(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
+    "enough = context.count_missing(fresh) <= [len(self._damaged.get(one, ())) for one in fresh.tolist()]",
 )
 _ASIDE_REPORTED = edit(LocalReplicas.holdings, "if self._quarantined:", "if False:")
-_ASIDE_SERVED = edit(LocalReplicas.stored, "served = chunk not in self._quarantined", "served = True")
+_ASIDE_SERVED = edit(LocalReplicas.get_stored, "served = chunk not in self._quarantined", "served = True")
 _VALUE_CUT = edit(
     NuwaServer._take_write,
     "    command = Command(",

@@ -28,14 +28,14 @@ _DEGRADED_WRITES = "scenarios/check/degraded-writes.yaml"
 
 
 def _failed_store_counts(patch: Patch, hit: Hit) -> None:
-    stored = StripeCoding._stored
+    stored = StripeCoding._on_piece_stored
 
     def taken(self: StripeCoding, call: Any, waiting: Any, at_fault: Any, piece: int, reply: object) -> None:
         if not isinstance(reply, Cloned):
             hit()
         stored(self, call, waiting, at_fault, piece, Cloned(0, 0, 0, 0))
 
-    patch.setattr(StripeCoding, "_stored", taken)
+    patch.setattr(StripeCoding, "_on_piece_stored", taken)
 
 
 def _pieces_shifted(patch: Patch, hit: Hit) -> None:
@@ -47,28 +47,28 @@ def _pieces_shifted(patch: Patch, hit: Hit) -> None:
         hit()
         return decoded(code, stripe, piece, dict(zip(read, [*read.values()][::-1], strict=True)))
 
-    patch.setattr(stripe_coding, "decoded", shifted)
+    patch.setattr(stripe_coding, "decode_piece", shifted)
 
 
 def _piece_taken_for_surplus(patch: Patch, hit: Hit) -> None:
-    holdings = ReplicaTracker.holdings
+    holdings = ReplicaTracker.on_chunk_report
 
     def reported(self: ReplicaTracker, ticket: int, report: Any, now_ns: int) -> Any:
         context = self._context
         effects = holdings(self, ticket, report, now_ns)
         # It counts the pieces of a stripe as the replicas of one chunk.
         pieces = [chunk for chunk in report.chunks.tolist() if context.state.chunks.is_coded(chunk)]
-        surplus = tuple(piece for piece in pieces if len(context.group(piece)) > context.replicas)
+        surplus = tuple(piece for piece in pieces if len(context.list_holders(piece)) > context.replicas)
         if not report.first or not surplus:
             return effects
         hit()
         return [*effects, context.drop(report.server, surplus)]
 
-    patch.setattr(ReplicaTracker, "holdings", reported)
+    patch.setattr(ReplicaTracker, "on_chunk_report", reported)
 
 
 def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:
-    losses_left = StripeLocations.losses_left
+    losses_left = StripeLocations.count_losses_left
 
     def left(self: StripeLocations, chunk: int) -> int:
         stripe, piece = self.table.place_of(chunk)
@@ -77,7 +77,7 @@ def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:
         hit()
         return 0
 
-    patch.setattr(StripeLocations, "losses_left", left)
+    patch.setattr(StripeLocations, "count_losses_left", left)
 
 
 def _rebuilt_in_a_taken_rack(patch: Patch, hit: Hit) -> None:
@@ -96,14 +96,14 @@ def _rebuilt_in_a_taken_rack(patch: Patch, hit: Hit) -> None:
 
 
 def _disks_of_the_stripe_forgotten(patch: Patch, hit: Hit) -> None:
-    disks_of_stripe = LocalReplicas.disks_of_stripe
+    disks_of_stripe = LocalReplicas.list_stripe_disks
 
     def none(self: LocalReplicas, chunk: int) -> Any:
         if disks_of_stripe(self, chunk):
             hit()
         return []
 
-    patch.setattr(LocalReplicas, "disks_of_stripe", none)
+    patch.setattr(LocalReplicas, "list_stripe_disks", none)
 
 
 def _decoded_from_the_start(patch: Patch, hit: Hit) -> None:
@@ -136,13 +136,13 @@ MUTANTS = (
     _m("OWN-536", "a write starts its search for servers one below the minimum", "generic", ("PG31",),
        edit(place_at_least, "range(width, minimum - 1, -1)", "range(minimum - 1, width + 1)"), _DEGRADED_WRITES),
     _m("OWN-538", "a piece that a write has left out is not repaired", "generic", ("PG20",),
-       edit(StripeWrites._add_to_file, "self._replicas.sealed(chunk, now_ns)", "()"), _CODED_WRITES, "disks"),
+       edit(StripeWrites._add_to_file, "self._replicas.on_chunk_sealed(chunk, now_ns)", "()"), _CODED_WRITES, "disks"),
     _m("OWN-539", "the chunk numbers of an open stripe are reserved in memory only", "generic", ("PG32",),
-       edit(StripeWrites.add, "return effects + context.log(ChunksReserved(first + width), self._allocated(ticket, stripe))",
-            "context.state.chunks.reserve(first + width); return [*effects, self._allocated(ticket, stripe)]"),
+       edit(StripeWrites.add, "return effects + context.log(ChunksReserved(first + width), self._reply_with_allocation(ticket, stripe))",
+            "context.state.chunks.reserve(first + width); return [*effects, self._reply_with_allocation(ticket, stripe)]"),
        _CODED_WRITES, "crash-heavy"),
     _m("OWN-537", "a chunk that was written with too few replicas is not repaired", "generic", ("PG3",),
-       edit(ReplicaTracker.sealed, "context.wanted(chunk)", "context.config.min_replicas"), _DEGRADED_WRITES,
+       edit(ReplicaTracker.on_chunk_sealed, "context.count_wanted(chunk)", "context.config.min_replicas"), _DEGRADED_WRITES,
        "crash-heavy"),
     Mutant(
         "PB-13",

@@ -32,5 +32,5 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-363", "a new Tubo does not look for processes that ended while none ran", "generic", ("FX9", "FX11"),
        edit(TuboServer._adopt, "self._died(process)", "pass"), _STOPS),
     _m("OWN-364", "the surplus replicas of a server that returns are never trimmed", "generic", ("PG8G",),
-       edit(ReplicaTracker.holdings, "[stale, not_needed]", "[stale]"), _CHUNKS),
+       edit(ReplicaTracker.on_chunk_report, "[stale, not_needed]", "[stale]"), _CHUNKS),
 )  # fmt: skip

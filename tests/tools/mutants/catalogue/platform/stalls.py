@@ -71,9 +71,9 @@ MUTANTS = (
        PlatformOperators._return, "self._fuxi.return_to_service([machine], lambda *_: done())", "done()"),
     # Repairs and upgrades
     _m(311, "a replica that is found damaged is dropped, and not replaced", "PG3", "chunks disks",
-       ReplicaTracker.damaged, "effects + self._short(hit, now_ns)", "effects"),
+       ReplicaTracker.on_damage_found, "effects + self._queue_repairs(hit, now_ns)", "effects"),
     _m(312, "the replicas of a silent server are not made anew", "PG3 PG3c", "chunks",
-       ReplicaTracker.dead, ", *self._short(chunks, now_ns)]", "]"),
+       ReplicaTracker.on_server_dead, ", *self._queue_repairs(chunks, now_ns)]", "]"),
     _m(314, "a machine that is away is not asked again", "DY1 DY6", "drains",
        Controller._install_next, "self._process.later(", "machine in self._database.away or self._process.later("),
     _m(315, "a machine that has caught up counts as away for ever", "DY6", "drains",
@@ -111,7 +111,7 @@ MUTANTS = (
     _m(411, "a host does not register again when Fuxi changes its resources", "RG1 EC6 EC7", "instances",
        EcsHost._register, "self._registration.register()", "pass"),
     _m(412, "a clone that fails keeps its slot at the target", "PG12", "chunks",
-       RepairScheduler.done, "self.failures.record(", "self._view.clones_in[clone.target] += 1; self.failures.record("),
+       RepairScheduler.on_clone_ended, "self.failures.record(", "self._view.clones_in[clone.target] += 1; self.failures.record("),
     _m(328, "a client never reads the partition table again", "FX7r", "services",
        ServiceClient._got, "self._is_reading = False", "pass"),
 )  # fmt: skip
