@@ -1,8 +1,13 @@
-"""Cloning: a chunk server restores a replica on the master's command: pull, verify, sync, report.
+"""Cloning: a chunk server restores a replica on the master's command (GFS, SOSP 2003, sec. 4.3).
 
-A clone is limited to the configured repair rate, or to the rate of the move that it belongs to. The master waits for the
-overhead ``dispatch_cost`` before it sends the command. The received data must match the checksum that came with it.
-A source whose own replica is damaged reports the damage instead of sending.
+1. Reserve space on a disk. Reject the command if no disk has room, or if its master has been deposed.
+2. Pull the data from the source, at no more than the rate in the command: that of repair, or of a move. A source whose
+   own replica is damaged reports the damage instead of sending.
+3. Verify the data against the checksum that came with it.
+4. Sync the data to the disk.
+5. Store the replica, and reply to the master, which only then counts it.
+
+The master waits for the overhead ``dispatch_cost`` before it sends the command.
 """
 
 from __future__ import annotations
@@ -29,38 +34,6 @@ from feitian_sim.runtime.fencing import Fence
 #: Timeout of a clone that makes no progress, as a multiple of its duration at its rate.
 _TIMEOUT = 10
 DEPOSED = "another master has been elected since"
-
-
-def reserve_space(
-    call: IncomingCall,
-    fence: Fence,
-    replicas: LocalReplicas,
-    rejected: str,
-    taken: Collection[Disk] = (),
-    preferred: int = -1,
-) -> Disk | None:
-    """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
-
-    Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
-    passes its own rejection reason in ``rejected``. The disks in ``taken`` are not used, and a backfill to the disk
-    numbered ``preferred`` fails if that is full.
-    """
-    order = call.message
-    if not fence.admits(order.epoch):
-        rejected = DEPOSED
-    elif not rejected:
-        try:
-            disk = replicas.choose_disk(order.length_bytes, taken, preferred)
-            padded_bytes = order.length_bytes + -order.length_bytes % replicas.unit_bytes
-            if disk.index == preferred and measure_room(disk, replicas.full_at.copies) < padded_bytes:
-                call.reply(CloneFailed(order.chunk, f"{disk.name} is full", is_disk_full=True))
-                return None
-            disk.allocate(order.length_bytes)
-            return disk
-        except SimulatedError as error:
-            rejected = str(error)
-    call.reply(CloneFailed(order.chunk, rejected))
-    return None
 
 
 @dataclass(slots=True)
@@ -98,23 +71,24 @@ class Cloning:
         self._address_of = address_of
         self._fence = fence
         # Space reserved for clones in progress; the death of the process frees it.
-        self._rooms: dict[int, _Reservation] = {}
+        self._reservations: dict[int, _Reservation] = {}
         self._owner.on_death(self._release_all)
-        replicas.incoming.append(lambda: ((chunk, room.disk) for chunk, room in self._rooms.items()))
+        replicas.incoming.append(lambda: ((chunk, reservation.disk) for chunk, reservation in self._reservations.items()))
         endpoint.serve(CloneChunk, self._serve_clone, BE_SERVER)
 
     def _serve_clone(self, call: IncomingCall) -> None:
+        """Reserve space, and request the data from the source (steps 1 and 2)."""
         order: CloneChunk = call.message
         if self._blocks.is_joining(order.chunk):
             self._blocks.copy(call)
             return
-        rejected = "a clone of it is in progress here" if order.chunk in self._rooms else ""
+        rejected = "a clone of it is in progress here" if order.chunk in self._reservations else ""
         self._replicas.note_pieces(order.members, order.members)
         taken = self._replicas.list_stripe_disks(order.chunk)
         disk = reserve_space(call, self._fence, self._replicas, rejected, taken, order.disk)
         if disk is None:
             return
-        self._rooms[order.chunk] = _Reservation(call, disk, order.length_bytes, self._endpoint.sim.now)
+        self._reservations[order.chunk] = _Reservation(call, disk, order.length_bytes, self._endpoint.sim.now)
         rate_bps = order.rate_bps
         request = PullChunk(
             chunk=order.chunk,
@@ -138,19 +112,20 @@ class Cloning:
         call.depend_on(pull)
 
     def _on_pulled(self, call: IncomingCall, reply: ChunkPulled | PullRefused) -> None:
+        """Verify the data, and start to sync it (steps 3 and 4)."""
         order: CloneChunk = call.message
         if isinstance(reply, PullRefused):
             self._fail(call, reply.reason, damaged=reply.damaged)
         elif checksum(reply.extents) != reply.crc:
             self._fail(call, "what arrived does not match its checksum")
-        elif order.chunk not in self._rooms:
+        elif order.chunk not in self._reservations:
             self._fail(call, "the disk that it went to has failed")
         else:
-            room = self._rooms[order.chunk]
-            room.syncing = True
-            room.took_ns = self._endpoint.sim.now - room.started_ns
+            reservation = self._reservations[order.chunk]
+            reservation.syncing = True
+            reservation.took_ns = self._endpoint.sim.now - reservation.started_ns
             commit_copy(
-                room.disk,
+                reservation.disk,
                 self._config,
                 self._owner,
                 partial(self._on_synced, call, reply),
@@ -158,46 +133,81 @@ class Cloning:
                 data_count=order.data_count,
             )
 
+    def _on_synced(self, call: IncomingCall, pulled: ChunkPulled) -> None:
+        """Store the replica, which is now durable, and reply to the master (step 5)."""
+        order: CloneChunk = call.message
+        reservation = self._reservations.pop(order.chunk, None)
+        if reservation is None:
+            return
+        # The replica may be longer or shorter than the master knew: account for what it is.
+        reservation.disk.release(reservation.size_bytes)
+        try:
+            reservation.disk.allocate(pulled.length_bytes)
+        except SimulatedError as error:
+            call.reply(CloneFailed(order.chunk, str(error)))
+            return
+        self._replicas.put_clone(order.chunk, pulled.version, reservation.disk, pulled.extents, pulled.crc)
+        self._emit(order, pulled, reservation.took_ns)
+        call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes, pulled.moved_bytes))
+        self._on_stored(order.epoch)
+
     def _emit(self, order: CloneChunk, pulled: ChunkPulled, took_ns: int) -> None:
         sim = self._endpoint.sim
         if sim.facts.wants(CloneStored):
             sim.emit(CloneStored(self._endpoint.machine.name, order.chunk, pulled.moved_bytes, took_ns, order.rate_bps))
 
+    # Failures
+
     def _on_pull_failed(self, call: IncomingCall, error: CallError) -> None:
         self._fail(call, str(error))
 
-    def _on_synced(self, call: IncomingCall, pulled: ChunkPulled) -> None:
-        order: CloneChunk = call.message
-        room = self._rooms.pop(order.chunk, None)
-        if room is None:
-            return
-        # The replica may be longer or shorter than the master knew: account for what it is.
-        room.disk.release(room.size_bytes)
-        try:
-            room.disk.allocate(pulled.length_bytes)
-        except SimulatedError as error:
-            call.reply(CloneFailed(order.chunk, str(error)))
-            return
-        self._replicas.put_clone(order.chunk, pulled.version, room.disk, pulled.extents, pulled.crc)
-        self._emit(order, pulled, room.took_ns)
-        call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes, pulled.moved_bytes))
-        self._on_stored(order.epoch)
-
     def _fail(self, call: IncomingCall, reason: str, *, damaged: bool = False) -> None:
-        room = self._rooms.pop(call.message.chunk, None)
-        if room is not None:
-            room.disk.release(room.size_bytes)
+        reservation = self._reservations.pop(call.message.chunk, None)
+        if reservation is not None:
+            reservation.disk.release(reservation.size_bytes)
         call.reply(CloneFailed(call.message.chunk, reason, damaged))
 
     def on_disk_lost(self, disk: Disk) -> None:
         """Abort the clones that were being written to a failed disk."""
-        for chunk, room in list(self._rooms.items()):
-            if room.disk is disk:
-                del self._rooms[chunk]
-                if room.syncing:
-                    room.call.reply(CloneFailed(chunk, f"{disk.name} has failed"))
+        for chunk, reservation in list(self._reservations.items()):
+            if reservation.disk is disk:
+                del self._reservations[chunk]
+                if reservation.syncing:
+                    reservation.call.reply(CloneFailed(chunk, f"{disk.name} has failed"))
 
     def _release_all(self) -> None:
-        for room in self._rooms.values():
-            room.disk.release(room.size_bytes)
-        self._rooms.clear()
+        for reservation in self._reservations.values():
+            reservation.disk.release(reservation.size_bytes)
+        self._reservations.clear()
+
+
+def reserve_space(
+    call: IncomingCall,
+    fence: Fence,
+    replicas: LocalReplicas,
+    rejected: str,
+    taken: Collection[Disk] = (),
+    preferred: int = -1,
+) -> Disk | None:
+    """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
+
+    Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
+    passes its own rejection reason in ``rejected``. The disks in ``taken`` are not used, and a backfill to the disk
+    numbered ``preferred`` fails if that is full.
+    """
+    order = call.message
+    if not fence.admits(order.epoch):
+        rejected = DEPOSED
+    elif not rejected:
+        try:
+            disk = replicas.choose_disk(order.length_bytes, taken, preferred)
+            padded_bytes = order.length_bytes + -order.length_bytes % replicas.unit_bytes
+            if disk.index == preferred and measure_room(disk, replicas.full_at.copies) < padded_bytes:
+                call.reply(CloneFailed(order.chunk, f"{disk.name} is full", is_disk_full=True))
+                return None
+            disk.allocate(order.length_bytes)
+            return disk
+        except SimulatedError as error:
+            rejected = str(error)
+    call.reply(CloneFailed(order.chunk, rejected))
+    return None

@@ -332,6 +332,7 @@ class ChunkServer:
             self._on_damage_found(chunk)
 
     def _on_disk_lost(self, disk: Disk, chunks: Ints) -> None:
+        """End all work on a failed disk, and report its ``chunks`` to the master at once, which starts their repair."""
         self._writes.on_disk_lost(disk)
         self._commits.on_disk_lost(disk)
         self._blocks.on_disk_lost(disk)

@@ -105,7 +105,7 @@ class RetryState:
         return min(max_ns, self._policy.timeout_ns(self._sim.now, self._until_ns))
 
     def limit_wait(self, answer: CallEvent, max_ns: int) -> CallEvent:
-        """Fail ``answer`` after :meth:`compute_timeout_ns` if that is below ``max_ns``, even while its data is still streaming."""
+        """Fail ``answer`` after :meth:`compute_timeout_ns` if that is below ``max_ns``, even while data still streams."""
         if (left_ns := self.compute_timeout_ns(max_ns)) < max_ns:
             self._sim.call_later(left_ns, answer.failed, CallError("deadline", "the client"))
         return answer

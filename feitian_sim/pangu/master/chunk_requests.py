@@ -589,7 +589,7 @@ class ChunkRequests:
         for server in servers:
             context.locations.add(chunk, server)
         if group is not None:
-            context.repair.note_written(chunk, group)
+            context.repair.groups.note_written(chunk, group)
         context.locations.touch(chunk, now_ns)
         query = servers if chunk in context.state.chunks.direct else servers[:1]
         return effects + self._start(
@@ -644,7 +644,7 @@ class ChunkRequests:
         groups = context.inactive_groups.get(context.stripes is not None)
         if groups is None or not context.settled:
             return None
-        if (drawn := groups.draw_active(1, self._stream, now_ns, context.repair.list_unfilled)) is None:
+        if (drawn := groups.draw_active(1, self._stream, now_ns, context.repair.groups.list_unfilled)) is None:
             return None
         if is_log and drawn.is_misplaced[0]:
             # The chunk would be sealed at once, so that it can move.

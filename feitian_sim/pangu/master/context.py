@@ -166,7 +166,7 @@ class MasterContext:
         servers = self.locations.servers(chunk)
         if not self.config.client.via_primary or len(servers) < 2:
             return servers
-        if (ordered := self.repair.order_replicas(chunk, servers)) is not None:
+        if (ordered := self.repair.groups.order_replicas(chunk, servers)) is not None:
             return ordered
         first = self._list_first_servers(chunk)
         # Later replicas take the positions of the lost ones. The rotation favours no server.
@@ -218,7 +218,7 @@ class MasterContext:
 
     def note_disks(self, server: int, working: int, failed: tuple[int, ...]) -> None:
         """Record a server's disks. The number of working ones matters only if pieces share machines."""
-        self.repair.note_failed_disks(server, failed)
+        self.repair.groups.note_failed_disks(server, failed)
         if self.per_machine > 1:
             self.view.disks[server] = working
             self.repair.note_servers()

@@ -188,7 +188,7 @@ class Drains:
             return _LATER  # missing replicas are repaired first, and the pieces of a stripe move one at a time
         if self._is_being_written(chunk, now_ns):
             return _LATER
-        if (block := context.repair.find_block(chunk, leaving=drain.server)) is not Block.NONE:
+        if (block := context.repair.groups.find_block(chunk, leaving=drain.server)) is not Block.NONE:
             return block.explain(context.get_policy(chunk).rule)
         choose_reader = partial(self._moves.reader, "drain", holders, chunk + now_ns // self._retry_ns)
         if choose_reader() is None:

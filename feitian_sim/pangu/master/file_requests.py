@@ -282,7 +282,7 @@ class FileRequests:
         located = {number: stripes.place(number) for number in dict.fromkeys(numbers.values())}
         if self._context.config.client.via_primary:
             for number, stripe in located.items():
-                located[number] = replace(stripe, primary_piece=self._context.repair.find_primary_piece(number))
+                located[number] = replace(stripe, primary_piece=self._context.repair.groups.find_primary_piece(number))
         return tuple(
             [
                 replace(place, stripe=located[numbers[place.chunk]]) if place.chunk in numbers else place

@@ -1,9 +1,13 @@
 """The decision logic of Pangu's metadata server (master): a state machine without clock, disk or network.
 
-Its inputs are requests, replies of chunk servers and the current time; its outputs are effects
-(:mod:`feitian_sim.pangu.master.effects`). Separate classes handle files, unsealed chunks, replicas, repair, moves,
-erasure coding, hot chunks and cluster membership. :class:`Master` dispatches each input to the responsible class and
-starts as many repairs as the limits allow.
+Each input is a request (:meth:`Master.handle`), the reply of a chunk server (:meth:`Master.on_reply`) or a timer
+(:meth:`Master.wake`). The master handles it in three steps:
+
+1. Pass the input to the responsible class. Separate classes handle files, unsealed chunks, replicas, moves, erasure
+   coding, hot chunks and cluster membership.
+2. Start as many repairs as the limits allow (:mod:`.repair`), and then moves and encodings.
+3. Return the *effects* (:mod:`.effects`): records to log, messages to send, and when to wake the master next.
+   :mod:`.leader_term` executes them.
 """
 
 from __future__ import annotations
@@ -187,20 +191,6 @@ class Master:
 
     # Inputs
 
-    def adopt(self, used_bytes: Sequence[int], runs: Sequence[bool]) -> None:
-        """Register every running server of a preloaded cluster without waiting for its chunk report."""
-        view = self.context.view
-        view.used_bytes[:] = used_bytes
-        for server in range(view.count):
-            if runs[server]:
-                self.context.set_alive(server, is_alive=True)
-                self.context.registered[server] = None
-        self.context.settled = True
-
-    def knows(self, report: Holdings) -> bool:
-        """Return whether a periodic chunk report would leave the master's state unchanged."""
-        return self._replicas.knows(report)
-
     def handle(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
         """Handle a request and return the effects. The reply may be deferred to the effects of a later input."""
         try:
@@ -212,20 +202,38 @@ class Master:
             return effects
         return self._advance(effects, now_ns)
 
-    def _handle_again(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
-        """Handle a request that has waited for a chunk; it may have become invalid meanwhile."""
-        try:
-            return self._handle(ticket, message, now_ns)
-        except NamespaceError as error:
-            return self._reject(ticket, message, error)
+    def on_reply(self, server: int, requested: Any, reply: Any, now_ns: int) -> list[Effect]:
+        """Handle a chunk server's reply to a command; ``reply`` is None after a timeout or a reset."""
+        match requested:
+            case NewVersion():
+                return self._advance(self._chunks.on_reply(server, requested, reply, now_ns), now_ns)
+            case OpenReplica():
+                return self._advance(self._blocks.on_reply(server, requested, reply, now_ns), now_ns)
+            case CloneChunk():
+                return self._advance(self._on_copy_ended(requested, reply, now_ns), now_ns)
+            case RebuildPiece():
+                self._migration.on_slots_changed()
+                return self._advance(self._on_repair_ended(requested, reply, now_ns), now_ns)
+            case EncodeStripe() if self._coder is not None:
+                return self._advance(self._coder.on_reply(requested, reply, now_ns), now_ns)
+            case CopyHot():
+                return self._hot.on_reply(server, requested, reply, now_ns)
+            case DropReplicas():
+                return self._on_drop_ended(server, requested, reply, now_ns)
+        return []
 
-    def _reject(self, ticket: int, message: Any, error: NamespaceError) -> list[Effect]:
-        """Reject a request. The first outcome of a change goes into the retry cache."""
-        token, retries = _get_token(message), self.context.state.retries
-        reply = Reply(ticket, Failed(str(error), code=error.code))
-        if not token or retries.knows(token):
-            return [reply]
-        return self.context.log(RequestRejected(token, str(error), error.code), reply)
+    def wake(self, now_ns: int) -> list[Effect]:
+        """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
+        effects: list[Effect] = []
+        scan_ns = self.context.config.heartbeat.scan
+        for server in self.context.detector.silent(now_ns // scan_ns * scan_ns):
+            effects += self._declare_dead(server, now_ns)
+        self._retry(lambda retry: retry.due_ns <= now_ns)
+        effects += [self.context.drop(*order) for order in self.context.orphans.take_due(now_ns, self._judge_orphan)]
+        effects += self._files.reclaim(now_ns)
+        effects += self._chunks.wake(now_ns)
+        effects += self._stripe_writes.expire(now_ns)
+        return self._advance(effects, now_ns)
 
     def _handle(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
         if rejection := self.context.state.retries.get(_get_token(message)):
@@ -313,54 +321,211 @@ class Master:
                 return self._roster.await_retirement(ticket, message)
         raise TypeError(f"the master does not handle messages of type {type(message).__name__}")
 
-    def on_reply(self, server: int, requested: Any, reply: Any, now_ns: int) -> list[Effect]:
-        """Handle a chunk server's reply to a command; ``reply`` is None after a timeout or a reset."""
-        match requested:
-            case NewVersion():
-                return self._advance(self._chunks.on_reply(server, requested, reply, now_ns), now_ns)
-            case OpenReplica():
-                return self._advance(self._blocks.on_reply(server, requested, reply, now_ns), now_ns)
-            case CloneChunk():
-                return self._advance(self._on_copy_ended(requested, reply, now_ns), now_ns)
-            case RebuildPiece():
-                self._migration.on_slots_changed()
-                return self._advance(self._on_repair_ended(requested, reply, now_ns), now_ns)
-            case EncodeStripe() if self._coder is not None:
-                return self._advance(self._coder.on_reply(requested, reply, now_ns), now_ns)
-            case CopyHot():
-                return self._hot.on_reply(server, requested, reply, now_ns)
-            case DropReplicas():
-                return self._on_drop_ended(server, requested, reply, now_ns)
-        return []
+    def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
+        """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.
 
-    def record_contact(self, server: int, at_ns: int) -> None:
-        """Record a heartbeat from ``server`` at ``at_ns`` that was not simulated as a message."""
-        self.context.detector.record_contact(server, at_ns)
+        A new master starts this work only once every chunk server has registered or been declared dead.
+        """
+        if not self.context.settled:
+            expected = self.context.view.count - self.context.state.roster.out_count
+            if len(self.context.registered) + len(self._given_up) >= expected:
+                self.context.settled = True
+                effects += self._replicas.take_stock(now_ns)
+        if self.context.settled:
+            effects += self._start_repairs(now_ns)
+            for effect in self._migration.advance(now_ns):
+                effects += self._prepare_effect(effect, now_ns)
+            if self._coder is not None:
+                effects += self._coder.advance(now_ns)
+        wake_ns = self.context.detector.next_check_ns(now_ns)
+        times = [retry.due_ns for retry in self._retries]
+        # A master that is not settled repairs nothing, so it must not be woken for it.
+        repair_ns = self.context.repair.next_due_ns if self.context.settled else None
+        coding_ns = self._coder.next_due_ns if self._coder is not None else None
+        others = (wake_ns, repair_ns, coding_ns, self.context.orphans.next_due_ns, self._files.next_due_ns)
+        writes = (self._chunks.find_next_due_ns(now_ns), self._stripe_writes.next_due_ns)
+        times += [at_ns for at_ns in (*others, *writes) if at_ns is not None]
+        if times:
+            effects.append(WakeAt(min(times)))
+        return effects
 
-    def elide(self, server: int, elided: bool, now_ns: int) -> list[Effect]:
-        """Stop (``elided=True``) or resume simulating the heartbeats of ``server`` as messages."""
-        self.context.detector.elide(server, elided)
-        self.context.reported_ns.pop(server, None)
-        return [] if elided else self._advance([], now_ns)
+    # Repair: from the command to its result
 
-    def wake(self, now_ns: int) -> list[Effect]:
-        """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
+    def _start_repairs(self, now_ns: int) -> list[Effect]:
+        """Start clones, the most urgent first, until no further one can start. Return their commands."""
         effects: list[Effect] = []
-        scan_ns = self.context.config.heartbeat.scan
-        for server in self.context.detector.silent(now_ns // scan_ns * scan_ns):
-            effects += self._declare_dead(server, now_ns)
-        self._retry(lambda retry: retry.due_ns <= now_ns)
-        effects += [self.context.drop(*order) for order in self.context.orphans.take_due(now_ns, self._judge_orphan)]
-        effects += self._files.reclaim(now_ns)
-        effects += self._chunks.wake(now_ns)
-        effects += self._stripe_writes.expire(now_ns)
-        return self._advance(effects, now_ns)
+        while self.context.repair.has_queued:
+            self.context.repair.failures.suspects = self._chunks.list_suspects(now_ns)
+            clone = self.context.repair.start_next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
+            if clone is None:
+                break
+            self.context.on_placed(
+                "repair", clone.chunk, (clone.target,), self.context.repair.failures.get_avoided(clone.chunk)
+            )
+            self.context.book_copy(clone.target, clone.length_bytes)
+            effects += self._prepare_effect(self._create_clone_command(clone), now_ns)
+        return effects
 
-    def on_connection_closed(self, server: int, now_ns: int) -> list[Effect]:
-        """Declare a server dead whose machine has closed its connection (``pangu.heartbeat.detects_exit``)."""
-        if not self.context.detector.stop_watching(server):
+    def _create_clone_command(self, clone: Clone) -> Send:
+        """Return the command that makes the clone's target copy a replica, or rebuild a piece of a stripe."""
+        command: CloneChunk | RebuildPiece
+        moved_bytes = clone.length_bytes
+        rate_bps = self.context.repair.slots.throttle.get_rate_bps((clone.target, *clone.helpers))
+        if clone.stripe is None or clone.reads is None:
+            command = CloneChunk(
+                chunk=clone.chunk,
+                version=clone.version,
+                length_bytes=clone.length_bytes,
+                source=clone.source,
+                rate_bps=rate_bps,
+                epoch=self.context.incarnation,
+                disk=clone.disk,
+            )
+        else:
+            command = RebuildPiece(
+                chunk=clone.chunk,
+                length_bytes=clone.length_bytes,
+                stripe=clone.stripe,
+                reads=clone.reads,
+                trees=clone.trees,
+                rate_bps=rate_bps,
+                epoch=self.context.incarnation,
+                shares_machines=self.context.per_machine > 1,
+                disk=clone.disk,
+            )
+            moved_bytes += command.read_bytes
+        moving_ns = moved_bytes * 8 * 1_000_000_000 // rate_bps
+        deadline_ns = self.context.config.client.data_deadline + _CLONE_TIMEOUT * moving_ns
+        if len(clone.trees) > 1:
+            # The requests for later slices time out later, and only they identify a silent helper.
+            deadline_ns += self.context.config.client.data_deadline
+        return Send(clone.target, command, deadline_ns, hold_ns=clone.dispatch_ns)
+
+    def _is_changing(self, chunk: int, now_ns: int) -> bool:
+        """Return whether the chunk may be receiving writes or changing version, and so cannot be cloned now."""
+        return self._blocks.is_busy(chunk) or self._chunks.is_being_written(chunk, now_ns)
+
+    def _prepare_effect(self, effect: Effect, now_ns: int) -> list[Effect]:
+        """Return ``[effect]``, unless the effect clones a chunk of a random access file.
+
+        In that case, first start the version change that makes the clone's target receive new writes.
+        """
+        if effect.__class__ is not Send or not isinstance(effect.message, CloneChunk):
+            return [effect]
+        has_blocks = effect.message.chunk in self.context.state.chunks.blocks
+        return self._blocks.copy(effect, now_ns) if has_blocks else [effect]
+
+    def _on_copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
+        """Handle the result of a clone for a repair or a move; ``reply`` is None if there was no answer."""
+        if requested.moving:
+            return self._migration.on_move_ended(requested, reply, now_ns)
+        self._migration.on_slots_changed()
+        return self._on_repair_ended(requested, reply, now_ns)
+
+    def _on_repair_ended(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
+        """Free the slots of a clone. Accept its replica if that is good, and otherwise try the repair again later."""
+        arrived = isinstance(reply, Cloned) and self._is_good(reply)
+        at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
+        clone = self.context.repair.on_clone_ended(requested.chunk, now_ns, failed=not arrived, at_fault=at_fault)
+        if clone is None:
             return []
-        return self._advance(self._declare_dead(server, now_ns), now_ns)
+        self.context.unbook_copy(clone.target, clone.length_bytes, clone.started_ns)
+        if arrived and not self.context.view.alive[clone.target]:
+            # No replica on a dead server counts. If the server comes back, it reports this one with the others.
+            self._try_later(clone, now_ns)
+            return [
+                Emit(
+                    RepairFailed(
+                        clone.chunk, self._get_name(clone.source), self._get_name(clone.target), "the target has died"
+                    )
+                )
+            ]
+        if arrived:
+            return self._accept_clone(clone, reply, now_ns)
+        reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
+        effects: list[Effect] = [
+            Emit(RepairFailed(clone.chunk, self._get_name(clone.source), self._get_name(clone.target), reason))
+        ]
+        effects += self.context.discard_clone(clone.target, clone.chunk, reply, now_ns)
+        if isinstance(reply, CloneFailed) and reply.is_disk_full:
+            self.context.repair.groups.note_full_disk(clone.chunk, clone.target, clone.disk)
+        if isinstance(reply, CloneFailed) and reply.source_damaged:
+            effects += self._replicas.on_damage_found(clone.chunk, clone.source, self._get_name(clone.target), now_ns)
+        self._try_later(clone, now_ns)
+        return effects
+
+    def _is_good(self, copy: Cloned) -> bool:
+        """Whether the copy matches the chunk as it is now. The chunk may have changed since the clone command."""
+        table = self.context.state.chunks
+        if not table.knows(copy.chunk) or copy.version < int(table.versions[copy.chunk]):
+            return False
+        return not table.sealed[copy.chunk] or copy.length_bytes >= int(table.lengths[copy.chunk])
+
+    def _accept_clone(self, clone: Clone, reply: Cloned, now_ns: int) -> list[Effect]:
+        """Count the new replica unless it is surplus, and queue the chunk again if it still misses another."""
+        context = self.context
+        if context.locations.copies(clone.chunk) >= context.count_wanted(clone.chunk):
+            # A server came back with its own replica meanwhile.
+            return context.discard_clone(clone.target, clone.chunk, reply, now_ns)
+        effects = self._replicas.on_replica_restored(clone.chunk, clone.target, now_ns)
+        if not context.knows_reservation(clone.target, clone.started_ns, clone.dispatch_ns):
+            context.view.used_bytes[clone.target] += reply.length_bytes
+        if self._is_short(clone.chunk):
+            context.repair.add([clone.chunk], now_ns, clone.queued_ns)
+        repaired = Repair(
+            chunk=clone.chunk,
+            chunks=1,
+            copies_left=clone.copies_left,
+            source=self._get_name(clone.source),
+            target=self._get_name(clone.target),
+            size_bytes=reply.moved_bytes,
+            queued_ns=clone.queued_ns,
+            started_ns=clone.started_ns,
+        )
+        effects.append(Emit(repaired))
+        if clone.reads is not None and context.stripes is not None:
+            read_bytes = sum(length_bytes for ranges in clone.reads.values() for _, length_bytes in ranges)
+            stripe, piece = context.stripes.table.place_of(clone.chunk)
+            effects.append(
+                Emit(PieceRebuilt(clone.chunk, stripe, piece, reply.length_bytes, len(clone.reads), read_bytes))
+            )
+            effects.append(Emit(SourceRead(rebuilds=1, size_bytes=clone.count_max_source_bytes())))
+        return effects
+
+    def _try_later(self, clone: Clone, now_ns: int) -> None:
+        """Queue a failed repair again after a pause, or at once if one of its servers is known to be dead."""
+        servers = (clone.target, *clone.helpers)
+        if self.context.view.alive[list(servers)].all():
+            due_ns = now_ns + self.context.config.repair.retry_after
+            self._retries.append(_Retry(due_ns=due_ns, chunk=clone.chunk, queued_ns=clone.queued_ns, servers=servers))
+        else:
+            self.context.repair.add([clone.chunk], now_ns, clone.queued_ns)
+
+    def _retry(self, is_due: Callable[[_Retry], bool]) -> None:
+        for retry in filter(is_due, self._retries):
+            self.context.repair.add([retry.chunk], retry.queued_ns)
+        self._retries = [retry for retry in self._retries if not is_due(retry)]
+
+    def _is_short(self, chunk: int) -> bool:
+        context = self.context
+        return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.count_wanted(chunk)
+
+    # Heartbeats and dead servers
+
+    def _on_heartbeat(self, ticket: int, message: Heartbeat, now_ns: int) -> list[Effect]:
+        known = message.server in self.context.registered
+        self._note_space(message, now_ns)
+        if known:
+            self.context.detector.record_heartbeat(message.server, message.sent_ns, now_ns)
+        return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation))]
+
+    def _note_space(self, message: Heartbeat, now_ns: int) -> None:
+        if message.server in self.context.registered:
+            self.context.view.used_bytes[message.server] = message.used_bytes
+            self.context.reported_ns[message.server] = now_ns
+            self.context.view.capacity_bytes[message.server] = message.capacity_bytes
+            self.context.view.stops_writes[message.server] = message.stops_all_writes
+            self.context.note_disks(message.server, message.working_disks, message.failed_disks)
 
     def _declare_dead(self, server: int, now_ns: int) -> list[Effect]:
         if self.context.state.roster.is_out(server):
@@ -372,6 +537,89 @@ class Master:
         effects = self._replicas.on_server_dead(server, now_ns)
         self._retry(lambda retry: server in retry.servers)
         return effects
+
+    def on_connection_closed(self, server: int, now_ns: int) -> list[Effect]:
+        """Declare a server dead whose machine has closed its connection (``pangu.heartbeat.detects_exit``)."""
+        if not self.context.detector.stop_watching(server):
+            return []
+        return self._advance(self._declare_dead(server, now_ns), now_ns)
+
+    def record_contact(self, server: int, at_ns: int) -> None:
+        """Record a heartbeat from ``server`` at ``at_ns`` that was not simulated as a message."""
+        self.context.detector.record_contact(server, at_ns)
+
+    def elide(self, server: int, elided: bool, now_ns: int) -> list[Effect]:
+        """Stop (``elided=True``) or resume simulating the heartbeats of ``server`` as messages."""
+        self.context.detector.elide(server, elided)
+        self.context.reported_ns.pop(server, None)
+        return [] if elided else self._advance([], now_ns)
+
+    def adopt(self, used_bytes: Sequence[int], runs: Sequence[bool]) -> None:
+        """Register every running server of a preloaded cluster without waiting for its chunk report."""
+        view = self.context.view
+        view.used_bytes[:] = used_bytes
+        for server in range(view.count):
+            if runs[server]:
+                self.context.set_alive(server, is_alive=True)
+                self.context.registered[server] = None
+        self.context.settled = True
+
+    def knows(self, report: Holdings) -> bool:
+        """Return whether a periodic chunk report would leave the master's state unchanged."""
+        return self._replicas.knows(report)
+
+    # Requests that wait or are rejected
+
+    def _handle_again(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
+        """Handle a request that has waited for a chunk; it may have become invalid meanwhile."""
+        try:
+            return self._handle(ticket, message, now_ns)
+        except NamespaceError as error:
+            return self._reject(ticket, message, error)
+
+    def _reject(self, ticket: int, message: Any, error: NamespaceError) -> list[Effect]:
+        """Reject a request. The first outcome of a change goes into the retry cache."""
+        token, retries = _get_token(message), self.context.state.retries
+        reply = Reply(ticket, Failed(str(error), code=error.code))
+        if not token or retries.knows(token):
+            return [reply]
+        return self.context.log(RequestRejected(token, str(error), error.code), reply)
+
+    # Copies that are unconfirmed or left over
+
+    def _on_drop_ended(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
+        if isinstance(reply, Done):
+            self.context.orphans.forget(server, requested.chunks)
+            return []
+        if server not in self.context.registered:
+            return []
+        self.context.orphans.add(server, requested.chunks, now_ns)
+        return self._advance([], now_ns)
+
+    def _judge_orphan(self, server: int, chunk: int) -> str:
+        context = self.context
+        if server not in context.registered or server in context.locations.servers(chunk):
+            return "forget"
+        running = context.repair.slots.running.get(chunk)
+        if (running is not None and running.target == server) or chunk in self._migration.moves:
+            return "wait"
+        if self._is_short(chunk) or (self._coder is not None and chunk in self._coder.list_incoming(server)):
+            return "wait"
+        return "drop"
+
+    def _doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
+        assert self._coder is not None, "the cell has no code"
+        self._coder.doubt(server, chunks)
+        self._stripe_writes.doubt(server, chunks)
+
+    def _list_incoming(self, server: int) -> list[int]:
+        moved = [running.move.chunk for running in self._migration.moves.all() if running.move.target == server]
+        if self._coder is None:
+            # The copy of a repair may count as soon as it is reported: it takes no other's place.
+            return moved
+        return [*self._coder.list_incoming(server), *self.context.repair.slots.list_incoming(server), *moved]
+
+    # What the metrics read
 
     def list_open_repairs(self) -> Iterator[Unfinished]:
         """Yield the under-replicated chunks as unfinished repairs, grouped by start time.
@@ -415,234 +663,6 @@ class Master:
             yield Unfinished(HotCopyMade.kind, "", "", since_ns, 1)
         for since_ns in self._coder.list_open_since() if self._coder is not None else ():
             yield Unfinished(StripeCoded.kind, "", "", since_ns, 1)
-
-    # How inputs are handled
-
-    def _on_heartbeat(self, ticket: int, message: Heartbeat, now_ns: int) -> list[Effect]:
-        known = message.server in self.context.registered
-        self._note_space(message, now_ns)
-        if known:
-            self.context.detector.record_heartbeat(message.server, message.sent_ns, now_ns)
-        return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation))]
-
-    def _note_space(self, message: Heartbeat, now_ns: int) -> None:
-        if message.server in self.context.registered:
-            self.context.view.used_bytes[message.server] = message.used_bytes
-            self.context.reported_ns[message.server] = now_ns
-            self.context.view.capacity_bytes[message.server] = message.capacity_bytes
-            self.context.view.stops_writes[message.server] = message.stops_all_writes
-            self.context.note_disks(message.server, message.working_disks, message.failed_disks)
-
-    def _on_drop_ended(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
-        if isinstance(reply, Done):
-            self.context.orphans.forget(server, requested.chunks)
-            return []
-        if server not in self.context.registered:
-            return []
-        self.context.orphans.add(server, requested.chunks, now_ns)
-        return self._advance([], now_ns)
-
-    def _judge_orphan(self, server: int, chunk: int) -> str:
-        context = self.context
-        if server not in context.registered or server in context.locations.servers(chunk):
-            return "forget"
-        running = context.repair.slots.running.get(chunk)
-        if (running is not None and running.target == server) or chunk in self._migration.moves:
-            return "wait"
-        if self._is_short(chunk) or (self._coder is not None and chunk in self._coder.list_incoming(server)):
-            return "wait"
-        return "drop"
-
-    def _doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
-        assert self._coder is not None, "the cell has no code"
-        self._coder.doubt(server, chunks)
-        self._stripe_writes.doubt(server, chunks)
-
-    def _list_incoming(self, server: int) -> list[int]:
-        moved = [running.move.chunk for running in self._migration.moves.all() if running.move.target == server]
-        if self._coder is None:
-            # The copy of a repair may count as soon as it is reported: it takes no other's place.
-            return moved
-        return [*self._coder.list_incoming(server), *self.context.repair.slots.list_incoming(server), *moved]
-
-    def _on_copy_ended(self, requested: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
-        """Handle the result of a clone for a repair or a move; ``reply`` is None if there was no answer."""
-        if requested.moving:
-            return self._migration.on_move_ended(requested, reply, now_ns)
-        self._migration.on_slots_changed()
-        return self._on_repair_ended(requested, reply, now_ns)
-
-    def _on_repair_ended(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
-        arrived = isinstance(reply, Cloned) and self._is_good(reply)
-        at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
-        clone = self.context.repair.on_clone_ended(requested.chunk, now_ns, failed=not arrived, at_fault=at_fault)
-        if clone is None:
-            return []
-        self.context.unbook_copy(clone.target, clone.length_bytes, clone.started_ns)
-        if arrived and not self.context.view.alive[clone.target]:
-            # No replica on a dead server counts. If the server comes back, it reports this one with the others.
-            self._try_later(clone, now_ns)
-            return [
-                Emit(
-                    RepairFailed(
-                        clone.chunk, self._get_name(clone.source), self._get_name(clone.target), "the target has died"
-                    )
-                )
-            ]
-        if arrived:
-            return self._accept_clone(clone, reply, now_ns)
-        reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
-        effects: list[Effect] = [
-            Emit(RepairFailed(clone.chunk, self._get_name(clone.source), self._get_name(clone.target), reason))
-        ]
-        effects += self.context.discard_clone(clone.target, clone.chunk, reply, now_ns)
-        if isinstance(reply, CloneFailed) and reply.is_disk_full:
-            self.context.repair.note_full_disk(clone.chunk, clone.target, clone.disk)
-        if isinstance(reply, CloneFailed) and reply.source_damaged:
-            effects += self._replicas.on_damage_found(clone.chunk, clone.source, self._get_name(clone.target), now_ns)
-        self._try_later(clone, now_ns)
-        return effects
-
-    def _is_good(self, copy: Cloned) -> bool:
-        """Whether the copy matches the chunk as it is now. The chunk may have changed since the clone command."""
-        table = self.context.state.chunks
-        if not table.knows(copy.chunk) or copy.version < int(table.versions[copy.chunk]):
-            return False
-        return not table.sealed[copy.chunk] or copy.length_bytes >= int(table.lengths[copy.chunk])
-
-    def _accept_clone(self, clone: Clone, reply: Cloned, now_ns: int) -> list[Effect]:
-        context = self.context
-        if context.locations.copies(clone.chunk) >= context.count_wanted(clone.chunk):
-            # A server came back with its own replica meanwhile.
-            return context.discard_clone(clone.target, clone.chunk, reply, now_ns)
-        effects = self._replicas.on_replica_restored(clone.chunk, clone.target, now_ns)
-        if not context.knows_reservation(clone.target, clone.started_ns, clone.dispatch_ns):
-            context.view.used_bytes[clone.target] += reply.length_bytes
-        if self._is_short(clone.chunk):
-            context.repair.add([clone.chunk], now_ns, clone.queued_ns)
-        repaired = Repair(
-            chunk=clone.chunk,
-            chunks=1,
-            copies_left=clone.copies_left,
-            source=self._get_name(clone.source),
-            target=self._get_name(clone.target),
-            size_bytes=reply.moved_bytes,
-            queued_ns=clone.queued_ns,
-            started_ns=clone.started_ns,
-        )
-        effects.append(Emit(repaired))
-        if clone.reads is not None and context.stripes is not None:
-            read_bytes = sum(length_bytes for ranges in clone.reads.values() for _, length_bytes in ranges)
-            stripe, piece = context.stripes.table.place_of(clone.chunk)
-            effects.append(
-                Emit(PieceRebuilt(clone.chunk, stripe, piece, reply.length_bytes, len(clone.reads), read_bytes))
-            )
-            effects.append(Emit(SourceRead(rebuilds=1, size_bytes=clone.count_max_source_bytes())))
-        return effects
-
-    def _try_later(self, clone: Clone, now_ns: int) -> None:
-        servers = (clone.target, *clone.helpers)
-        if self.context.view.alive[list(servers)].all():
-            due_ns = now_ns + self.context.config.repair.retry_after
-            self._retries.append(_Retry(due_ns=due_ns, chunk=clone.chunk, queued_ns=clone.queued_ns, servers=servers))
-        else:
-            self.context.repair.add([clone.chunk], now_ns, clone.queued_ns)
-
-    def _retry(self, is_due: Callable[[_Retry], bool]) -> None:
-        for retry in filter(is_due, self._retries):
-            self.context.repair.add([retry.chunk], retry.queued_ns)
-        self._retries = [retry for retry in self._retries if not is_due(retry)]
-
-    def _is_short(self, chunk: int) -> bool:
-        context = self.context
-        return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.count_wanted(chunk)
-
-    def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
-        """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.
-
-        A new master starts this work only once every chunk server has registered or been declared dead.
-        """
-        if not self.context.settled:
-            expected = self.context.view.count - self.context.state.roster.out_count
-            if len(self.context.registered) + len(self._given_up) >= expected:
-                self.context.settled = True
-                effects += self._replicas.take_stock(now_ns)
-        if self.context.settled:
-            effects += self._start_repairs(now_ns)
-            for effect in self._migration.advance(now_ns):
-                effects += self._prepare_effect(effect, now_ns)
-            if self._coder is not None:
-                effects += self._coder.advance(now_ns)
-        wake_ns = self.context.detector.next_check_ns(now_ns)
-        times = [retry.due_ns for retry in self._retries]
-        # A master that is not settled repairs nothing, so it must not be woken for it.
-        repair_ns = self.context.repair.next_due_ns if self.context.settled else None
-        coding_ns = self._coder.next_due_ns if self._coder is not None else None
-        others = (wake_ns, repair_ns, coding_ns, self.context.orphans.next_due_ns, self._files.next_due_ns)
-        writes = (self._chunks.find_next_due_ns(now_ns), self._stripe_writes.next_due_ns)
-        times += [at_ns for at_ns in (*others, *writes) if at_ns is not None]
-        if times:
-            effects.append(WakeAt(min(times)))
-        return effects
-
-    def _start_repairs(self, now_ns: int) -> list[Effect]:
-        effects: list[Effect] = []
-        while self.context.repair.has_queued:
-            self.context.repair.failures.suspects = self._chunks.list_suspects(now_ns)
-            clone = self.context.repair.start_next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
-            if clone is None:
-                break
-            self.context.on_placed(
-                "repair", clone.chunk, (clone.target,), self.context.repair.failures.get_avoided(clone.chunk)
-            )
-            self.context.book_copy(clone.target, clone.length_bytes)
-            command: CloneChunk | RebuildPiece
-            moved_bytes = clone.length_bytes
-            rate_bps = self.context.repair.slots.throttle.get_rate_bps((clone.target, *clone.helpers))
-            if clone.stripe is None or clone.reads is None:
-                command = CloneChunk(
-                    chunk=clone.chunk,
-                    version=clone.version,
-                    length_bytes=clone.length_bytes,
-                    source=clone.source,
-                    rate_bps=rate_bps,
-                    epoch=self.context.incarnation,
-                    disk=clone.disk,
-                )
-            else:
-                command = RebuildPiece(
-                    chunk=clone.chunk,
-                    length_bytes=clone.length_bytes,
-                    stripe=clone.stripe,
-                    reads=clone.reads,
-                    trees=clone.trees,
-                    rate_bps=rate_bps,
-                    epoch=self.context.incarnation,
-                    shares_machines=self.context.per_machine > 1,
-                    disk=clone.disk,
-                )
-                moved_bytes += command.read_bytes
-            moving_ns = moved_bytes * 8 * 1_000_000_000 // rate_bps
-            deadline_ns = self.context.config.client.data_deadline + _CLONE_TIMEOUT * moving_ns
-            if len(clone.trees) > 1:
-                # The requests for later slices time out later, and only they identify a silent helper.
-                deadline_ns += self.context.config.client.data_deadline
-            effects += self._prepare_effect(Send(clone.target, command, deadline_ns, hold_ns=clone.dispatch_ns), now_ns)
-        return effects
-
-    def _is_changing(self, chunk: int, now_ns: int) -> bool:
-        """Return whether the chunk may be receiving writes or changing version, and so cannot be cloned now."""
-        return self._blocks.is_busy(chunk) or self._chunks.is_being_written(chunk, now_ns)
-
-    def _prepare_effect(self, effect: Effect, now_ns: int) -> list[Effect]:
-        """Return ``[effect]``, unless the effect clones a chunk of a random access file.
-
-        In that case, first start the version change that makes the clone's target receive new writes.
-        """
-        if effect.__class__ is not Send or not isinstance(effect.message, CloneChunk):
-            return [effect]
-        has_blocks = effect.message.chunk in self.context.state.chunks.blocks
-        return self._blocks.copy(effect, now_ns) if has_blocks else [effect]
 
     def _get_name(self, server: int) -> str:
         return self.context.view.names[server]

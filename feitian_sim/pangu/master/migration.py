@@ -373,7 +373,7 @@ class Migration:
             return []
         self._context.unbook_copy(running.move.target, running.move.size_bytes, running.started_ns)
         if isinstance(reply, CloneFailed) and reply.is_disk_full:
-            self._context.repair.note_full_disk(requested.chunk, running.move.target, requested.disk)
+            self._context.repair.groups.note_full_disk(requested.chunk, running.move.target, requested.disk)
         effects = self._conclude_move(running, requested, reply, now_ns)
         if self._backfills is not None:
             has_moved = any(isinstance(effect, Emit) and isinstance(effect.fact, ReplicaMoved) for effect in effects)

@@ -1,8 +1,12 @@
-"""The master's replica tracker: chunk reports, dead and returned servers, damage, and their effect on redundancy.
+"""The master's replica tracker: which servers hold which replicas, and which chunks need repair.
 
-Every change is handled in the same way. Locations are corrected. Chunks that are now under-replicated are queued for
-repair. Chunks without a known replica are reported as unavailable (an unresponsive server may bring one back) or lost (no
-server can).
+The master learns of a loss in four ways: a server reports a failed disk, a server falls silent, a replica is found
+damaged, or a chunk report lacks a replica (GFS, SOSP 2003, secs. 4.3, 4.5 and 5.2). Each is handled in the same steps:
+
+1. Remove the replicas from the locations.
+2. Queue the chunks that still have a replica for repair (:mod:`.repair`).
+3. Report the other chunks as unavailable (a silent server may bring a replica back) or lost (no server can).
+4. When a clone is stored, or a server returns, add the replica to the locations.
 
 An erasure-coded fragment has one copy. If that is missing, the fragment is rebuilt from the rest of its stripe; it is
 unavailable or lost only if too few fragments remain.
@@ -49,7 +53,245 @@ class ReplicaTracker:
         # Servers whose replica of a chunk was damaged, until the chunk is whole again.
         self._damaged: dict[int, list[int]] = {}
 
-    # Reports of chunk servers
+    # From a lost replica to a restored one
+
+    def on_replicas_gone(self, ticket: int, message: ReplicasGone, now_ns: int) -> list[Effect]:
+        """Handle a server's report that it has permanently lost replicas."""
+        self._context.doubt(message.server)
+        chunks = np.unique(message.chunks)
+        known = chunks[chunks < self._context.state.chunks.count]
+        return [*self._remove_replicas(message.server, known, message.cause, now_ns), Reply(ticket, Done())]
+
+    def _remove_replicas(self, server: int, chunks: Ints, cause: str, now_ns: int) -> list[Effect]:
+        """Remove the replicas of ``chunks`` that the master lists on ``server``, and queue their repair."""
+        context = self._context
+        here = chunks[context.locations.are_on(chunks, server)]
+        if not len(here):
+            return []
+        context.locations.remove_many(here, server)
+        return [*self._record_loss(context.view.names[server], cause, here), *self._queue_repairs(here, now_ns)]
+
+    def _record_loss(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
+        """Account for replicas lost on ``server``, and emit :class:`ReplicasLost` for the sealed chunks.
+
+        Unsealed chunks do not count yet, because a writer may abandon them.
+        """
+        context = self._context
+        context.missing_balance += int(
+            (context.state.chunks.are_complete(chunks) & (context.count_missing(chunks) > 0)).sum()
+        )
+        count = int(context.state.chunks.sealed[chunks].sum())
+        return [Emit(ReplicasLost(server, cause, count))] if count else []
+
+    def _queue_repairs(self, chunks: Ints, now_ns: int) -> list[Effect]:
+        """Queue the chunks that have a live replica for repair, and report the others as unavailable or lost."""
+        replicated = self._select_replicated(chunks)
+        live = self._context.locations.count_live(self._context.state.chunks.count)[replicated]
+        self._context.repair.add(replicated[live > 0].tolist(), now_ns)
+        return self._report_without_replica(replicated[live == 0], now_ns) + self._evaluate_stripes(chunks, now_ns)
+
+    def on_replica_restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
+        """Record a completed clone on ``server`` as a valid replica of the chunk."""
+        context = self._context
+        copies = context.locations.copies(chunk)
+        context.locations.add(chunk, server)
+        if copies < min(context.locations.copies(chunk), context.count_wanted(chunk)):
+            context.missing_balance -= context.state.chunks.is_complete(chunk)
+        context.locations.touch(chunk, now_ns)
+        effects = self._report_available([chunk])
+        if context.stripes is not None:
+            effects += self._evaluate_stripes(np.array([chunk], dtype=np.int64), now_ns)
+        if context.locations.copies(chunk) >= context.count_wanted(chunk):
+            for bad in self._damaged.pop(chunk, ()):
+                effects.append(Emit(CorruptionRepaired(context.view.names[bad], chunk)))
+        return effects
+
+    # Other ways to lose a replica
+
+    def on_server_dead(self, server: int, now_ns: int) -> list[Effect]:
+        """Declare an unresponsive server dead, and queue its chunks for repair."""
+        context = self._context
+        context.set_alive(server, is_alive=False)
+        context.registered.pop(server, None)
+        context.doubt(server)
+        for groups in () if context.state.roster.is_out(server) else context.inactive_groups.values():
+            groups.note_dead(server, now_ns)
+        chunks = context.locations.list_chunks_on(server)
+        context.locations.remove_many(chunks, server)
+        context.locations.set_absent(chunks, 1)
+        self._absent_on[server] = chunks
+        name = context.view.names[server]
+        dead = Emit(ServerDead(name, len(chunks)))
+        return [dead, *self._record_loss(name, "silent", chunks), *self._queue_repairs(chunks, now_ns)]
+
+    def on_bad_replica(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
+        """Handle a report of a damaged replica: schedule a replacement, and drop it unless it is the last one.
+
+        The report is uncertain if only a reader made it, or if the chunk has just changed (a repair may have replaced the
+        replica). The replica is then kept until there are enough others. An uncertain report about an erasure-coded
+        fragment is ignored: readers can decode the fragment, and its server detects real damage itself.
+        """
+        context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
+        is_quiet = context.locations.are_untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
+        is_certain = bool(is_quiet) and message.by == context.view.names[message.server]
+        if not is_certain and context.state.chunks.is_coded(message.chunk):
+            return [Reply(ticket, Done())]
+        effects = self.on_damage_found(message.chunk, message.server, message.by, now_ns, is_certain=is_certain)
+        return [*effects, Reply(ticket, Done())]
+
+    def on_damage_found(self, chunk: int, server: int, by: str, now_ns: int, *, is_certain: bool = True) -> list[Effect]:
+        """Handle a damaged replica as :meth:`on_bad_replica` does, but without replying to a request."""
+        context = self._context
+        name = context.view.names[server]
+        context.doubt(server)
+        if not context.state.chunks.knows(chunk) or not context.locations.remove(chunk, server):
+            if by == name:
+                # The server still holds it: the drop command has not arrived.
+                context.orphans.add(server, (chunk,), now_ns)
+            return []
+        hit = np.array([chunk], dtype=np.int64)
+        effects: list[Effect] = [Emit(CorruptionFound(name, chunk, by)), *self._record_loss(name, "damage", hit)]
+        self._damaged.setdefault(chunk, []).append(server)
+        if not is_certain:
+            context.orphans.add(server, (chunk,), now_ns)
+        elif context.locations.copies(chunk) or self._can_be_rebuilt(chunk):
+            effects.append(context.drop(server, (chunk,)))
+        return effects + self._queue_repairs(hit, now_ns)
+
+    def on_chunk_sealed(self, chunk: int, now_ns: int) -> list[Effect]:
+        """Count the missing replicas of a newly sealed chunk, and queue the chunk for repair if needed."""
+        context = self._context
+        if not context.state.chunks.knows(chunk):
+            return []
+        context.locations.touch(chunk, now_ns)
+        missing = context.count_wanted(chunk) - context.locations.copies(chunk)
+        if missing <= 0:
+            return []
+        context.missing_balance += missing
+        lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", missing))
+        return [lost, *self._queue_repairs(np.array([chunk], dtype=np.int64), now_ns)]
+
+    def on_replica_left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
+        """Treat a replica as lost because the writer of a random access file has excluded it from further writes."""
+        return self._remove_replicas(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
+
+    def take_stock(self, now_ns: int) -> list[Effect]:
+        """Find the missing replicas, once every server has registered with a new master or been declared dead."""
+        table = self._context.state.chunks
+        live = self._context.locations.count_live(table.count)
+        short = np.flatnonzero(table.present & (self._context.count_missing() > 0))
+        self._context.missing_balance = self._context.sum_missing_replicas(short)
+        unknown = short[live[short] == 0]
+        # No server has reported a replica. A dead server may hold one, so these chunks count as unavailable, not as
+        # lost.
+        self._context.locations.set_absent(unknown, 1)
+        effects = self._queue_repairs(short, now_ns)
+        if sealed := int(table.sealed[short].sum()):
+            effects.append(Emit(MissingReplicasFound(sealed)))
+        if table.stripes is not None:
+            # The last master may have left replicas of their chunks, which count in place of pieces on dead servers.
+            firsts = [table.stripes.members(stripe)[0] for stripe in table.stripes.coded_later]
+            effects += self._evaluate_stripes(np.array(firsts, dtype=np.int64), now_ns)
+        return effects
+
+    # Unavailable and lost chunks
+
+    def _report_without_replica(self, chunks: Ints, now_ns: int) -> list[Effect]:
+        """Report chunks without a known replica as unavailable or lost."""
+        effects: list[Effect] = []
+        absent = self._context.locations.count_absent(self._context.state.chunks.count)
+        for chunk in chunks.tolist():
+            if self._context.state.chunks.knows(chunk):
+                effects += self._report_unavailable(chunk, bool(absent[chunk] <= 0), now_ns)
+        return effects
+
+    def _report_unavailable(self, chunk: int, is_lost: bool, now_ns: int) -> list[Effect]:
+        effects: list[Effect] = []
+        if chunk not in self._unavailable:
+            self._unavailable[chunk] = now_ns
+            effects.append(Emit(ChunkUnavailable(chunk)))
+        if is_lost and chunk not in self._lost:
+            self._lost[chunk] = None
+            # The master does not know whether an open chunk has any acknowledged bytes.
+            table = self._context.state.chunks
+            if table.sealed[chunk] and not table.is_empty(chunk):
+                effects.append(Emit(ChunkLost(chunk)))
+        return effects
+
+    def _report_available(self, chunks: Iterable[int]) -> list[Effect]:
+        effects: list[Effect] = []
+        for chunk in chunks:
+            if chunk in self._unavailable:
+                del self._unavailable[chunk]
+                self._lost.pop(chunk, None)
+                effects.append(Emit(ChunkAvailable(chunk)))
+        return effects
+
+    def list_unavailable(self) -> Iterable[tuple[int, int]]:
+        """Return (chunk, time it became unavailable) for each chunk without a known replica, including lost ones."""
+        return self._unavailable.items()
+
+    def is_lost(self, chunk: int) -> bool:
+        """Whether no server can have a replica of the chunk any more."""
+        return chunk in self._lost
+
+    def can_do_without(self, server: int) -> bool:
+        """Whether every chunk that an unresponsive server was known to hold is fully replicated elsewhere."""
+        absent = self._absent_on.get(server)
+        if absent is None:
+            return True
+        table = self._context.state.chunks
+        whole = self._context.count_missing(absent) <= 0
+        return bool((whole | ~table.present[absent]).all())
+
+    # Stripes
+
+    def _evaluate_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
+        """Re-evaluate these chunks' stripes: queue missing fragments for repair, and report unreadable chunks."""
+        context, table = self._context, self._context.state.chunks
+        if context.stripes is None or not context.settled:
+            return []
+        stripes, effects = context.stripes.table, []
+        for stripe in stripes.stripes_of(chunks[table.coded[chunks] & table.present[chunks]].tolist()):
+            missing, members = context.stripes.find_missing(stripe), stripes.members(stripe)
+            context.repair.add([chunk for piece, chunk in enumerate(members) if missing >> piece & 1], now_ns)
+            unreadable = stripes.list_unreadable(stripe, missing)
+            if self._unavailable:
+                effects += self._report_available(chunk for chunk in members if chunk not in unreadable)
+            if unreadable:
+                absent = context.locations.count_absent(table.count)
+                lost = stripes.list_unreadable(stripe, missing & stripes.find_missing(stripe, absent))
+                effects += [
+                    effect for chunk in unreadable for effect in self._report_unavailable(chunk, chunk in lost, now_ns)
+                ]
+            elif not missing and context.stripe_policy.rule is None:
+                effects += self._separate_pieces(members, now_ns)
+        return effects
+
+    def _separate_pieces(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
+        """If a complete stripe has two fragments on one server, schedule one of them to be rebuilt elsewhere.
+
+        The old copy is kept until the fragment is rebuilt.
+        """
+        seen: dict[int, None] = {}
+        for chunk in members:
+            for server in self._context.locations.servers(chunk) if chunk != NONE else ():
+                if server in seen:
+                    self._context.orphans.add(server, (chunk,), now_ns)
+                    return self._remove_replicas(
+                        server, np.array([chunk], dtype=np.int64), "beside another piece", now_ns
+                    )
+                seen[server] = None
+        return []
+
+    def _can_be_rebuilt(self, chunk: int) -> bool:
+        stripes = self._context.stripes
+        return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.count_losses_left(chunk) > 0
+
+    def _select_replicated(self, chunks: Ints) -> Ints:
+        return chunks if self._context.stripes is None else chunks[~self._context.state.chunks.coded[chunks]]
+
+    # Chunk reports
 
     def on_chunk_report(self, ticket: int, report: Holdings, now_ns: int) -> list[Effect]:
         """Handle a server's chunk report, which lists all replicas at registration and only changes later."""
@@ -115,7 +357,7 @@ class ReplicaTracker:
                 still, now_ns
             )
         if report.first and context.settled:
-            context.repair.note_returned(server, stale.tolist(), now_ns)
+            context.repair.groups.note_returned(server, stale.tolist(), now_ns)
         exchanged = self._exchange(surplus, server)
         exchanged |= stand_ins
         effects += [context.drop(other, (chunk,)) for chunk, other in exchanged.items()]
@@ -169,136 +411,6 @@ class ReplicaTracker:
         if len(report.gone) or report.server not in context.registered or context.state.roster.is_out(report.server):
             return False
         return bool(self._find_valid(report).all() and context.locations.are_on(report.chunks, report.server).all())
-
-    def on_replicas_gone(self, ticket: int, message: ReplicasGone, now_ns: int) -> list[Effect]:
-        """Handle a server's report that it has permanently lost replicas."""
-        self._context.doubt(message.server)
-        chunks = np.unique(message.chunks)
-        known = chunks[chunks < self._context.state.chunks.count]
-        return [*self._remove_replicas(message.server, known, message.cause, now_ns), Reply(ticket, Done())]
-
-    def on_bad_replica(self, ticket: int, message: BadReplica, now_ns: int) -> list[Effect]:
-        """Handle a report of a damaged replica: schedule a replacement, and drop it unless it is the last one.
-
-        The report is uncertain if only a reader made it, or if the chunk has just changed (a repair may have replaced the
-        replica). The replica is then kept until there are enough others. An uncertain report about an erasure-coded
-        fragment is ignored: readers can decode the fragment, and its server detects real damage itself.
-        """
-        context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
-        is_quiet = context.locations.are_untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
-        is_certain = bool(is_quiet) and message.by == context.view.names[message.server]
-        if not is_certain and context.state.chunks.is_coded(message.chunk):
-            return [Reply(ticket, Done())]
-        effects = self.on_damage_found(message.chunk, message.server, message.by, now_ns, is_certain=is_certain)
-        return [*effects, Reply(ticket, Done())]
-
-    def on_damage_found(self, chunk: int, server: int, by: str, now_ns: int, *, is_certain: bool = True) -> list[Effect]:
-        """Handle a damaged replica as :meth:`on_bad_replica` does, but without replying to a request."""
-        context = self._context
-        name = context.view.names[server]
-        context.doubt(server)
-        if not context.state.chunks.knows(chunk) or not context.locations.remove(chunk, server):
-            if by == name:
-                # The server still holds it: the drop command has not arrived.
-                context.orphans.add(server, (chunk,), now_ns)
-            return []
-        hit = np.array([chunk], dtype=np.int64)
-        effects: list[Effect] = [Emit(CorruptionFound(name, chunk, by)), *self._record_loss(name, "damage", hit)]
-        self._damaged.setdefault(chunk, []).append(server)
-        if not is_certain:
-            context.orphans.add(server, (chunk,), now_ns)
-        elif context.locations.copies(chunk) or self._can_be_rebuilt(chunk):
-            effects.append(context.drop(server, (chunk,)))
-        return effects + self._queue_repairs(hit, now_ns)
-
-    def on_chunk_sealed(self, chunk: int, now_ns: int) -> list[Effect]:
-        """Count the missing replicas of a newly sealed chunk, and queue the chunk for repair if needed."""
-        context = self._context
-        if not context.state.chunks.knows(chunk):
-            return []
-        context.locations.touch(chunk, now_ns)
-        missing = context.count_wanted(chunk) - context.locations.copies(chunk)
-        if missing <= 0:
-            return []
-        context.missing_balance += missing
-        lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", missing))
-        return [lost, *self._queue_repairs(np.array([chunk], dtype=np.int64), now_ns)]
-
-    def on_replica_left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
-        """Treat a replica as lost because the writer of a random access file has excluded it from further writes."""
-        return self._remove_replicas(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
-
-    def on_replica_restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
-        """Record a completed clone on ``server`` as a valid replica of the chunk."""
-        context = self._context
-        copies = context.locations.copies(chunk)
-        context.locations.add(chunk, server)
-        if copies < min(context.locations.copies(chunk), context.count_wanted(chunk)):
-            context.missing_balance -= context.state.chunks.is_complete(chunk)
-        context.locations.touch(chunk, now_ns)
-        effects = self._report_available([chunk])
-        if context.stripes is not None:
-            effects += self._evaluate_stripes(np.array([chunk], dtype=np.int64), now_ns)
-        if context.locations.copies(chunk) >= context.count_wanted(chunk):
-            for bad in self._damaged.pop(chunk, ()):
-                effects.append(Emit(CorruptionRepaired(context.view.names[bad], chunk)))
-        return effects
-
-    # Silent servers
-
-    def on_server_dead(self, server: int, now_ns: int) -> list[Effect]:
-        """Declare an unresponsive server dead, and queue its chunks for repair."""
-        context = self._context
-        context.set_alive(server, is_alive=False)
-        context.registered.pop(server, None)
-        context.doubt(server)
-        for groups in () if context.state.roster.is_out(server) else context.inactive_groups.values():
-            groups.note_dead(server, now_ns)
-        chunks = context.locations.list_chunks_on(server)
-        context.locations.remove_many(chunks, server)
-        context.locations.set_absent(chunks, 1)
-        self._absent_on[server] = chunks
-        name = context.view.names[server]
-        dead = Emit(ServerDead(name, len(chunks)))
-        return [dead, *self._record_loss(name, "silent", chunks), *self._queue_repairs(chunks, now_ns)]
-
-    def can_do_without(self, server: int) -> bool:
-        """Whether every chunk that an unresponsive server was known to hold is fully replicated elsewhere."""
-        absent = self._absent_on.get(server)
-        if absent is None:
-            return True
-        table = self._context.state.chunks
-        whole = self._context.count_missing(absent) <= 0
-        return bool((whole | ~table.present[absent]).all())
-
-    def take_stock(self, now_ns: int) -> list[Effect]:
-        """Find the missing replicas, once every server has registered with a new master or been declared dead."""
-        table = self._context.state.chunks
-        live = self._context.locations.count_live(table.count)
-        short = np.flatnonzero(table.present & (self._context.count_missing() > 0))
-        self._context.missing_balance = self._context.sum_missing_replicas(short)
-        unknown = short[live[short] == 0]
-        # No server has reported a replica. A dead server may hold one, so these chunks count as unavailable, not as
-        # lost.
-        self._context.locations.set_absent(unknown, 1)
-        effects = self._queue_repairs(short, now_ns)
-        if sealed := int(table.sealed[short].sum()):
-            effects.append(Emit(MissingReplicasFound(sealed)))
-        if table.stripes is not None:
-            # The last master may have left replicas of their chunks, which count in place of pieces on dead servers.
-            firsts = [table.stripes.members(stripe)[0] for stripe in table.stripes.coded_later]
-            effects += self._evaluate_stripes(np.array(firsts, dtype=np.int64), now_ns)
-        return effects
-
-    def list_unavailable(self) -> Iterable[tuple[int, int]]:
-        """Return (chunk, time it became unavailable) for each chunk without a known replica, including lost ones."""
-        return self._unavailable.items()
-
-    def is_lost(self, chunk: int) -> bool:
-        """Whether no server can have a replica of the chunk any more."""
-        return chunk in self._lost
-
-    # What follows for redundancy
 
     def _find_valid(self, report: Holdings) -> npt.NDArray[np.bool_]:
         """Return a mask of the reported replicas that are valid: not of an older version, and long enough.
@@ -356,7 +468,7 @@ class ReplicaTracker:
         context = self._context
         stand_ins = {}
         for chunk in surplus.tolist() if context.view.accepting[server] else ():
-            if (holder := context.repair.find_stand_in(chunk, server, is_settled=context.settled)) is not None:
+            if (holder := context.repair.groups.find_stand_in(chunk, server, is_settled=context.settled)) is not None:
                 context.locations.remove(chunk, holder)
                 context.locations.add(chunk, server)
                 stand_ins[chunk] = holder
@@ -419,106 +531,3 @@ class ReplicaTracker:
             return excess(rule, context.view, (*others, server)) < excess(rule, context.view, (*others, holder))
         shares = [(candidate in others, bool(rack[candidate] in rack[others])) for candidate in (server, holder)]
         return shares[0] < shares[1]
-
-    def _remove_replicas(self, server: int, chunks: Ints, cause: str, now_ns: int) -> list[Effect]:
-        context = self._context
-        here = chunks[context.locations.are_on(chunks, server)]
-        if not len(here):
-            return []
-        context.locations.remove_many(here, server)
-        return [*self._record_loss(context.view.names[server], cause, here), *self._queue_repairs(here, now_ns)]
-
-    def _record_loss(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
-        """Account for replicas lost on ``server``, and emit :class:`ReplicasLost` for the sealed chunks.
-
-        Unsealed chunks do not count yet, because a writer may abandon them.
-        """
-        context = self._context
-        context.missing_balance += int(
-            (context.state.chunks.are_complete(chunks) & (context.count_missing(chunks) > 0)).sum()
-        )
-        count = int(context.state.chunks.sealed[chunks].sum())
-        return [Emit(ReplicasLost(server, cause, count))] if count else []
-
-    def _queue_repairs(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """Queue these chunks for repair, since they may be under-replicated now."""
-        replicated = self._select_replicated(chunks)
-        live = self._context.locations.count_live(self._context.state.chunks.count)[replicated]
-        self._context.repair.add(replicated[live > 0].tolist(), now_ns)
-        return self._report_without_replica(replicated[live == 0], now_ns) + self._evaluate_stripes(chunks, now_ns)
-
-    def _select_replicated(self, chunks: Ints) -> Ints:
-        return chunks if self._context.stripes is None else chunks[~self._context.state.chunks.coded[chunks]]
-
-    def _can_be_rebuilt(self, chunk: int) -> bool:
-        stripes = self._context.stripes
-        return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.count_losses_left(chunk) > 0
-
-    def _evaluate_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """Re-evaluate these chunks' stripes: queue missing fragments for repair, and report unreadable chunks."""
-        context, table = self._context, self._context.state.chunks
-        if context.stripes is None or not context.settled:
-            return []
-        stripes, effects = context.stripes.table, []
-        for stripe in stripes.stripes_of(chunks[table.coded[chunks] & table.present[chunks]].tolist()):
-            missing, members = context.stripes.find_missing(stripe), stripes.members(stripe)
-            context.repair.add([chunk for piece, chunk in enumerate(members) if missing >> piece & 1], now_ns)
-            unreadable = stripes.list_unreadable(stripe, missing)
-            if self._unavailable:
-                effects += self._report_available(chunk for chunk in members if chunk not in unreadable)
-            if unreadable:
-                absent = context.locations.count_absent(table.count)
-                lost = stripes.list_unreadable(stripe, missing & stripes.find_missing(stripe, absent))
-                effects += [
-                    effect for chunk in unreadable for effect in self._report_unavailable(chunk, chunk in lost, now_ns)
-                ]
-            elif not missing and context.stripe_policy.rule is None:
-                effects += self._separate_pieces(members, now_ns)
-        return effects
-
-    def _separate_pieces(self, members: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """If a complete stripe has two fragments on one server, schedule one of them to be rebuilt elsewhere.
-
-        The old copy is kept until the fragment is rebuilt.
-        """
-        seen: dict[int, None] = {}
-        for chunk in members:
-            for server in self._context.locations.servers(chunk) if chunk != NONE else ():
-                if server in seen:
-                    self._context.orphans.add(server, (chunk,), now_ns)
-                    return self._remove_replicas(
-                        server, np.array([chunk], dtype=np.int64), "beside another piece", now_ns
-                    )
-                seen[server] = None
-        return []
-
-    def _report_without_replica(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """Report chunks without a known replica as unavailable or lost."""
-        effects: list[Effect] = []
-        absent = self._context.locations.count_absent(self._context.state.chunks.count)
-        for chunk in chunks.tolist():
-            if self._context.state.chunks.knows(chunk):
-                effects += self._report_unavailable(chunk, bool(absent[chunk] <= 0), now_ns)
-        return effects
-
-    def _report_unavailable(self, chunk: int, is_lost: bool, now_ns: int) -> list[Effect]:
-        effects: list[Effect] = []
-        if chunk not in self._unavailable:
-            self._unavailable[chunk] = now_ns
-            effects.append(Emit(ChunkUnavailable(chunk)))
-        if is_lost and chunk not in self._lost:
-            self._lost[chunk] = None
-            # The master does not know whether an open chunk has any acknowledged bytes.
-            table = self._context.state.chunks
-            if table.sealed[chunk] and not table.is_empty(chunk):
-                effects.append(Emit(ChunkLost(chunk)))
-        return effects
-
-    def _report_available(self, chunks: Iterable[int]) -> list[Effect]:
-        effects: list[Effect] = []
-        for chunk in chunks:
-            if chunk in self._unavailable:
-                del self._unavailable[chunk]
-                self._lost.pop(chunk, None)
-                effects.append(Emit(ChunkAvailable(chunk)))
-        return effects

@@ -216,5 +216,5 @@ class StripeWrites:
             if server == NONE:
                 context.avoid_in_repair(chunk, stripe.failed)
         if stripe.group is not None:
-            context.repair.note_written(stripe.chunks[0], stripe.group)
+            context.repair.groups.note_written(stripe.chunks[0], stripe.group)
         return effects + [effect for chunk in stripe.chunks for effect in self._replicas.on_chunk_sealed(chunk, now_ns)]

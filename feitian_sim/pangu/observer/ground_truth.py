@@ -290,7 +290,7 @@ class GroundTruth:
             up = {server: replicas for server, replicas in self._local_replicas.items() if replicas.machine.up}
             for stripe in chunks.stripes.stripes_of(np.flatnonzero(chunks.present & chunks.coded).tolist()):
                 on_disks = StripeOnDisks(chunks, stripe, up)
-                blocked = context.repair.count_blocked(chunks.stripes.members(stripe)[0])
+                blocked = context.repair.groups.count_blocked(chunks.stripes.members(stripe)[0])
                 self._sim.emit(on_disks.as_fact(context.locations, context.view, context.per_machine, blocked))
         for chunk in np.flatnonzero(chunks.present & chunks.sealed & ~chunks.coded).tolist():
             if chunk in chunks.blocks and not chunks.blocks[chunk].servers and chunk not in promised:
@@ -318,7 +318,7 @@ class GroundTruth:
                 promised=chunk in promised,
                 alternatives=_alternatives(context, chunk, length_bytes),
                 excluded=" ".join(excluded),
-                blocked=context.repair.count_blocked(chunk),
+                blocked=context.repair.groups.count_blocked(chunk),
             )
             self._sim.emit(reported)
 

@@ -72,6 +72,8 @@ class RepairLimitMonitor:
             durations_s[limits.RETRIES] += durations_s[limits.RUNNING]
             durations_s[limits.RUNNING] = 0.0
         limits.emit_limits(self._sim, self._config, durations_s)
-        if (core := self._masters.core) is not None and (blocked := core.context.repair.report_blocks()) is not None:
+        if (core := self._masters.core) is not None and (
+            blocked := core.context.repair.groups.report_blocks()
+        ) is not None:
             for fact in blocked.summarize([disk for machine in self._machines for disk in machine.disks]):
                 self._sim.emit(fact)

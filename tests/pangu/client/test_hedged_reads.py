@@ -114,7 +114,7 @@ def test_a_read_from_two_replicas_does_not_count_the_winner_of_a_hedge_twice():
     path, (place,) = client._reading._path, client._reading._located["/f"][0].places
     pause_server(harness, path.rank(place.servers)[0])
     answered: list[int] = []
-    path._suspects = SimpleNamespace(avoided=lambda _: (), answered=answered.append)
+    path._suspects = SimpleNamespace(list_suspects=lambda _: (), clear=answered.append)
     harness.do(path.pull(place, 0, MIB, client._create_retry_state(), replicas=2))
     assert len(set(answered)) == 2
 

@@ -1,5 +1,12 @@
 """The repair scheduler of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.recovery.backfill`).
 
+:meth:`BackfillScheduler.start_next_clone` follows Ceph's backfill:
+
+1. If the usable disks have changed, map the groups to disks again.
+2. Plan a backfill for each group whose data is not on its disks. One *step* of a backfill copies one replica or piece.
+3. Start the next step of a backfill that holds its slots. The map has fixed its source and its target.
+4. If no step can start, repair the chunks that no backfill has taken, as :mod:`.scheduler` does.
+
 The master knows only the servers of a replica. It takes the replica to be on the disk of its group there. The group of a
 preloaded chunk is given; that of a written one is chosen among the groups on its servers, when the cluster next changes.
 A write during the absence of a server names its group.
@@ -27,6 +34,7 @@ from feitian_sim.pangu.columns import Column
 from feitian_sim.pangu.master.legal_targets import without
 from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped
 from feitian_sim.pangu.master.moves import Reason
+from feitian_sim.pangu.master.repair.groups import PlacementGroups
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.repair.slots import Clone
 from feitian_sim.pangu.master.replicated_state import MasterState
@@ -60,12 +68,13 @@ class GroupMove(NamedTuple):
     wait_ns: int
 
 
-class BackfillScheduler(RepairScheduler):
+class BackfillScheduler(RepairScheduler, PlacementGroups):
     """Plans repairs and moves by placement groups. ``dataset_groups``: the group of each preloaded row, or -1."""
 
     def __init__(self, group_map: GroupMap, dataset_groups: Column | None, state: MasterState, **arguments: Any) -> None:
         super().__init__(**arguments)
         view = self._view
+        self.groups = self
         self.queue.divert = self._take_chunk
         self._stripes = self.chunks.stripes
         self._map = group_map
@@ -115,170 +124,6 @@ class BackfillScheduler(RepairScheduler):
         #: Groups that have left working disks. The caller resets it.
         self.remapped_count = 0
 
-    @property
-    def has_queued(self) -> bool:
-        """Always true: any change of the servers may remap groups."""
-        return True
-
-    @property
-    def awaited_slots(self) -> int:
-        """The slots for which the backfills of repairs and moves wait; see :func:`.backfill.find_awaited_slots`."""
-        return backfill.find_awaited_slots(self._backfills.queues)
-
-    @property
-    def waits_for(self) -> int:
-        """See :attr:`.RepairScheduler.waits_for`."""
-        awaited = self.awaited_slots
-        return awaited if self.slots.running and awaited != repair_limits.NONE else super().waits_for
-
-    @property
-    def next_due_ns(self) -> int | None:
-        """Next time at which a delayed repair or a new plan is due, or None."""
-        return min((time_ns for time_ns in (super().next_due_ns, self._plan_ns) if time_ns is not None), default=None)
-
-    def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
-        """Record which disks a server reports as failed."""
-        if self._failed_disks.get(server, ()) != disks:
-            self._failed_disks[server] = disks
-            self._mapped_for = None
-
-    def note_full_disk(self, chunk: int, server: int, disk: int) -> None:
-        """See :meth:`.RepairScheduler.note_full_disk`."""
-        self.failures.forget(chunk)
-        self._full_disks[int(self._first_disk[server]) + disk] = self._count_free_bytes(server)
-
-    def find_block(self, chunk: int, *, leaving: int | None = None) -> Block:
-        """See :meth:`.RepairScheduler.find_block`."""
-        return self._locate_block(chunk, leaving)[0]
-
-    def _locate_block(self, chunk: int, leaving: int | None = None) -> tuple[Block, int]:
-        """Return the block, and the disk that has no room or -1."""
-        if (row := self._get_row(chunk)) is None or (group := self._get_group(row)) == NO_GROUP:
-            return Block.NONE, -1
-        disks = self._find_disks(row, group)
-        piece = None if self._stripes is None else self._stripes.table.place_of(chunk)[1]
-        if leaving is not None:
-            servers = [self._server_of[disk] for disk in disks]
-            if leaving not in servers:
-                return Block.NONE, -1
-            disks[servers.index(leaving) if piece is None else piece] = -1
-        if not self._may_block(group, length_bytes := self.chunks.get_length_bytes(chunk)):
-            return Block.NONE, -1
-        free_bytes = (self._view.capacity_bytes - self._view.used_bytes)[self._map.server_of[:-1]]
-        free_bytes[list(self._full_disks)] = -1
-        blocks = find_blocks(
-            self._map,
-            np.array([group]),
-            np.array([disks], dtype=np.int32),
-            sizes=np.array([length_bytes]),
-            free_bytes=free_bytes,
-            piece=piece,
-        )
-        return Block(blocks.reasons.item()), blocks.full_disks.item()
-
-    def _may_block(self, group: int, length_bytes: int) -> bool:
-        return any(disk < 0 or not self._has_room(disk, length_bytes) for disk in self._map.disks[group].tolist())
-
-    def count_blocked(self, chunk: int) -> int:
-        """See :meth:`.RepairScheduler.count_blocked`."""
-        missing = filter(self.chunks.is_repairable, self.chunks.list_members(chunk))
-        blocks = [block for block in map(self.find_block, missing) if block is not Block.NONE]
-        if self._stripes is not None or not blocks:
-            return len(blocks)
-        return self.chunks.count_missing(chunk)
-
-    def report_blocks(self) -> BlockedGroups:
-        """See :meth:`.RepairScheduler.report_blocks`."""
-        rows = {chunk: row for chunk in self.queue.blocked.chunks if (row := self._get_row(chunk)) is not None}
-        groups = np.array(list(map(self._get_group, rows.values())), dtype=np.int64)
-        reasons, full_disks = np.array(list(map(self._locate_block, rows)), dtype=np.int64).reshape(-1, 2).T
-        return BlockedGroups(groups, Blocks(reasons, full_disks), self.chunks.stripe_policy.rule)
-
-    def list_unfilled(self) -> Unfilled:
-        """See :meth:`.RepairScheduler.list_unfilled`."""
-        numbers = backfill.find_waiting_steps(self._backfills.backfills)
-        steps = self._backfills.steps
-        return Unfilled(self._step_groups[numbers], steps["target_disk"][numbers], steps["old_disk"][numbers])
-
-    def order_replicas(self, chunk: int, servers: tuple[int, ...]) -> tuple[int, ...] | None:
-        """See :meth:`.RepairScheduler.order_replicas`."""
-        if self._stripes is not None or self._get_row(chunk) is None or (group := self._get_group(chunk)) == NO_GROUP:
-            return None
-        disks = self._find_disks(chunk, group)
-        ranks = self._map.rank_pieces(np.array([group]), np.array([disks], dtype=np.int32))[0].tolist()
-        ranked = [self._server_of[disk] for _, disk in sorted(zip(ranks, disks, strict=True)) if disk >= 0]
-        # A surplus replica has no position.
-        return tuple(dict.fromkeys((*ranked, *servers)))
-
-    def find_primary_piece(self, stripe: int) -> int:
-        """See :meth:`.RepairScheduler.find_primary_piece`."""
-        if (group := self._get_group(stripe)) == NO_GROUP:
-            return 0
-        disks = np.array([self._find_disks(stripe, group)], dtype=np.int32)
-        return int(self._map.find_primaries(np.array([group]), disks)[0])
-
-    def note_written(self, chunk: int, group: WriteGroup) -> None:
-        """Log the group of a new row. What it lacks is due when its server is out, or now if that is alive."""
-        if (row := self._get_row(chunk)) is None:
-            return
-        self._apply(GroupsAssigned(((row, group.number, group.disks),), are_misplaced=group.is_misplaced))
-        if group.is_misplaced:
-            self._grown_groups.add(group.number)
-            self._move_steps.update(self.chunks.list_members(chunk))
-            if group.number not in self.list_unfilled().groups:
-                self._plan_by(self._planned_ns + _PLAN_EVERY_NS)
-        if group.out_ns is not None:
-            are_alive = all(self._view.alive[self._server_of[disk]] for disk in group.disks if disk >= 0)
-            for member in filter(self.chunks.is_repairable, self.chunks.list_members(chunk)):
-                self.queue.due_by_ns[member] = 0 if are_alive else group.out_ns
-
-    def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
-        """End the delay of the chunks that belong on a working disk of the server, and are stale or missing there."""
-        queue = self.queue
-        chunks = [chunk for chunk in queue.waiting | queue.due_by_ns if self._is_lacking(chunk, server)]
-        chunks += [chunk for chunk in stale if chunk in queue.waiting]
-        queue.due_by_ns.update(dict.fromkeys(chunks, now_ns))
-        self.add([chunk for chunk in chunks if chunk in queue.waiting], now_ns)
-
-    def _is_lacking(self, chunk: int, server: int) -> bool:
-        row = self._get_row(chunk)
-        if row is None or self._get_group(row) == NO_GROUP:
-            return False
-        disks = [
-            disk - self._first_disk[server] for disk in self._get_first_disks(row) if self._server_of[disk] == server
-        ]
-        working_count = sum(disk not in self._failed_disks.get(server, ()) for disk in disks)
-        return working_count > self.chunks.list_holders(chunk).count(server)
-
-    def find_stand_in(self, chunk: int, server: int, *, is_settled: bool) -> int | None:
-        """Return the holder from which a backfill would move the chunk to ``server``, if there is one.
-
-        Until the master ``is_settled``, it does not know which servers are absent, and takes none to be.
-        """
-        if is_settled and self._remap():
-            self._plan_by(0)
-        table = self.chunks.table
-        row = self._get_row(chunk)
-        if row is None or (group := self._get_group(row)) == NO_GROUP:
-            return None
-        if not table.sealed[chunk] or chunk in table.blocks or self._is_copied(chunk):
-            return None
-        wanted = self._map.server_of[(self._map.disks if is_settled else self._map.home_disks)[group]].tolist()
-        holders = self.chunks.list_holders(chunk)
-        if holders.count(server) >= wanted.count(server):
-            return None
-        for holder in self.chunks.locations.servers(chunk):
-            may_leave = self._stripes is not None or holder not in wanted
-            if may_leave and keeps_rule(
-                self.chunks.stripe_policy, self._view, holders, (*without(holders, holder), server)
-            ):
-                return holder
-        return None
-
-    def will_move(self, chunk: int) -> bool:
-        """Return whether a backfill is yet to move a replica of the chunk."""
-        return self._move_steps[chunk] > 0
-
     def start_next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
         """Return the next repair to start, or None. Moves that can start are added to ``due_moves``."""
         self._advance(now_ns)
@@ -321,130 +166,7 @@ class BackfillScheduler(RepairScheduler):
             else:
                 self._plan_by(now_ns + self._retry_ns)
 
-    def take_records(self) -> list[GroupRecord]:
-        """Return the records that were applied to the state since the last call. The caller logs them."""
-        records = self._unlogged
-        self._unlogged = []
-        return records
-
-    def _apply(self, record: GroupRecord) -> None:
-        self._state.apply(record)
-        self._unlogged.append(record)
-
-    def _take_chunk(self, chunk: int) -> bool:
-        """Take a chunk that has become due for the next plan, and return whether its group can repair it."""
-        if (row := self._get_row(chunk)) is None:
-            return False
-        if chunk in self.failures:
-            if self._view.alive[list(self.failures.get_failed(chunk))].all():
-                return False
-            # The server that failed its copy has left the map.
-            self.failures.forget(chunk)
-        self._due[chunk] = None
-        if chunk in self.queue.due_by_ns and self._awaits_repair(self._get_group(row)):
-            self._grown_groups.add(self._get_group(row))
-        elif not self._repair_steps[chunk]:
-            self._plan_by(self._planned_ns + _PLAN_EVERY_NS if self._running_steps else 0)
-        return True
-
-    def _awaits_repair(self, group: int) -> bool:
-        unfilled = self.list_unfilled()
-        return group in unfilled.groups[unfilled.old_disks < 0]
-
-    def _plan_by(self, time_ns: int) -> None:
-        self._plan_ns = time_ns if self._plan_ns is None else min(self._plan_ns, time_ns)
-
-    # Rows and their groups
-
-    def _get_row(self, chunk: int) -> int | None:
-        """Return the row of a chunk; None if the placement groups do not apply to it."""
-        if not self.chunks.table.knows(chunk) or self.chunks.get_policy(chunk) is not self.chunks.stripe_policy:
-            return None
-        if self._stripes is None:
-            return chunk
-        return self._stripes.table.place_of(chunk)[0] if self.chunks.table.is_coded(chunk) else None
-
-    def _get_chunk(self, row: int, piece: int) -> int:
-        return row if self._stripes is None else self._stripes.table.members(row)[piece]
-
-    def _list_pieces(self, row: int) -> list[tuple[int, int]]:
-        """Return the chunk and the server of each known piece of a row, in its order."""
-        if self._stripes is None:
-            return [(row, server) for server in self.chunks.locations.servers(row)[: self.chunks.replicas]]
-        members = [chunk for chunk in self._stripes.table.members(row) if chunk != NONE]
-        return [(chunk, server) for chunk in members for server in self.chunks.locations.servers(chunk)[:1]]
-
-    def _get_group(self, row: int) -> int:
-        if row < len(self._dataset_groups):
-            return int(self._dataset_groups[row])
-        return self._written[row][0] if row in self._written else NO_GROUP
-
-    def _identify(self, rows: list[int], disks: Servers, has_lost: Mask) -> None:
-        """Choose a group for written rows among those whose ``disks`` are on all their servers.
-
-        A row that lacks a piece gets one of the groups ``has_lost`` if it can, and another row does not.
-        """
-        servers = self._map.server_of[disks] if rows else disks
-        groups_on: dict[int, Mask] = {}
-        assigned = []
-        for row, draw in zip(rows, mixed(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True):
-            pieces = self._list_pieces(row)
-            if not pieces or self._get_row(pieces[0][0]) is None:
-                continue
-            for _, server in pieces:
-                if server not in groups_on:
-                    groups_on[server] = (servers == server).any(axis=1)
-            groups = np.flatnonzero(np.logical_and.reduce([groups_on[server] for _, server in pieces]))
-            alike = groups[has_lost[groups] == (len(pieces) < disks.shape[1])]
-            if len(groups := alike if len(alike) else groups):
-                group = int(groups[draw % len(groups)])
-                assigned.append((row, group, tuple(disks[group].tolist())))
-        if assigned:
-            self._apply(GroupsAssigned(tuple(assigned)))
-
-    def _get_first_disks(self, row: int) -> tuple[int, ...]:
-        """Return the disks that the group of a row had when the row joined it."""
-        if row in self._written:
-            return self._written[row][1]
-        return tuple(self._map.start_disks[self._get_group(row)].tolist())
-
-    def _find_disks(self, row: int, group: int) -> list[int]:
-        """Return the disk of each piece of a row, or -1. Replicas keep the positions that they have in their group."""
-        first = self._get_first_disks(row)
-        disks = [-1] * len(first)
-        others = []
-        for chunk, server in self._list_pieces(row):
-            piece = -1 if self._stripes is None else self._stripes.table.place_of(chunk)[1]
-            tried = (first[piece], *first, *self._map.disks[group].tolist())
-            on_server = (disk for disk in tried if self._server_of[disk] == server and disk not in disks)
-            disk = self._copied_to.get((chunk, server))
-            disk = next(on_server, int(self._first_disk[server])) if disk is None else disk
-            if piece >= 0 or disk in first:
-                disks[piece if piece >= 0 else first.index(disk)] = disk
-            else:
-                others.append(disk)
-        for disk in others:
-            disks[disks.index(-1)] = disk
-        return disks
-
-    # Planning
-
-    def _count_free_bytes(self, server: int) -> int:
-        return int(self._view.capacity_bytes[server] - self._view.used_bytes[server])
-
-    def _has_room(self, disk: int, length_bytes: int) -> bool:
-        return disk not in self._full_disks and self._count_free_bytes(self._server_of[disk]) >= length_bytes
-
-    def _review_full_disks(self) -> None:
-        """Try a full disk again if its server has gained space: heartbeats do not say on which disk."""
-        for disk, least_bytes in list(self._full_disks.items()):
-            free_bytes = self._count_free_bytes(self._server_of[disk])
-            if free_bytes > least_bytes:
-                del self._full_disks[disk]
-                self.queue.review_blocked(is_forced=True)
-                self._plan_by(self._planned_ns + _PLAN_EVERY_NS)
-            elif not self._running_steps:
-                self._full_disks[disk] = free_bytes
+    # Mapping and planning
 
     def _remap(self) -> bool:
         """Remap the groups if the usable disks have changed, and return whether they were remapped.
@@ -565,6 +287,56 @@ class BackfillScheduler(RepairScheduler):
         del self._due[chunk]
         if not self._block_backfill(chunk):
             self.queue.push(chunk)
+
+    def _take_chunk(self, chunk: int) -> bool:
+        """Take a chunk that has become due for the next plan, and return whether its group can repair it."""
+        if (row := self._get_row(chunk)) is None:
+            return False
+        if chunk in self.failures:
+            if self._view.alive[list(self.failures.get_failed(chunk))].all():
+                return False
+            # The server that failed its copy has left the map.
+            self.failures.forget(chunk)
+        self._due[chunk] = None
+        if chunk in self.queue.due_by_ns and self._awaits_repair(self._get_group(row)):
+            self._grown_groups.add(self._get_group(row))
+        elif not self._repair_steps[chunk]:
+            self._plan_by(self._planned_ns + _PLAN_EVERY_NS if self._running_steps else 0)
+        return True
+
+    def _awaits_repair(self, group: int) -> bool:
+        unfilled = self.list_unfilled()
+        return group in unfilled.groups[unfilled.old_disks < 0]
+
+    def _plan_by(self, time_ns: int) -> None:
+        self._plan_ns = time_ns if self._plan_ns is None else min(self._plan_ns, time_ns)
+
+    def _review_full_disks(self) -> None:
+        """Try a full disk again if its server has gained space: heartbeats do not say on which disk."""
+        for disk, least_bytes in list(self._full_disks.items()):
+            free_bytes = self._count_free_bytes(self._server_of[disk])
+            if free_bytes > least_bytes:
+                del self._full_disks[disk]
+                self.queue.review_blocked(is_forced=True)
+                self._plan_by(self._planned_ns + _PLAN_EVERY_NS)
+            elif not self._running_steps:
+                self._full_disks[disk] = free_bytes
+
+    def _has_room(self, disk: int, length_bytes: int) -> bool:
+        return disk not in self._full_disks and self._count_free_bytes(self._server_of[disk]) >= length_bytes
+
+    def _count_free_bytes(self, server: int) -> int:
+        return int(self._view.capacity_bytes[server] - self._view.used_bytes[server])
+
+    def take_records(self) -> list[GroupRecord]:
+        """Return the records that were applied to the state since the last call. The caller logs them."""
+        records = self._unlogged
+        self._unlogged = []
+        return records
+
+    def _apply(self, record: GroupRecord) -> None:
+        self._state.apply(record)
+        self._unlogged.append(record)
 
     # Steps
 
@@ -709,3 +481,244 @@ class BackfillScheduler(RepairScheduler):
             wait_ns=self._begin_turns(chunk, step, now_ns),
             disk=step.target_disk - int(self._first_disk[target]),
         )
+
+    # Rows and their groups
+
+    def _get_row(self, chunk: int) -> int | None:
+        """Return the row of a chunk; None if the placement groups do not apply to it."""
+        if not self.chunks.table.knows(chunk) or self.chunks.get_policy(chunk) is not self.chunks.stripe_policy:
+            return None
+        if self._stripes is None:
+            return chunk
+        return self._stripes.table.place_of(chunk)[0] if self.chunks.table.is_coded(chunk) else None
+
+    def _get_chunk(self, row: int, piece: int) -> int:
+        return row if self._stripes is None else self._stripes.table.members(row)[piece]
+
+    def _list_pieces(self, row: int) -> list[tuple[int, int]]:
+        """Return the chunk and the server of each known piece of a row, in its order."""
+        if self._stripes is None:
+            return [(row, server) for server in self.chunks.locations.servers(row)[: self.chunks.replicas]]
+        members = [chunk for chunk in self._stripes.table.members(row) if chunk != NONE]
+        return [(chunk, server) for chunk in members for server in self.chunks.locations.servers(chunk)[:1]]
+
+    def _get_group(self, row: int) -> int:
+        if row < len(self._dataset_groups):
+            return int(self._dataset_groups[row])
+        return self._written[row][0] if row in self._written else NO_GROUP
+
+    def _identify(self, rows: list[int], disks: Servers, has_lost: Mask) -> None:
+        """Choose a group for written rows among those whose ``disks`` are on all their servers.
+
+        A row that lacks a piece gets one of the groups ``has_lost`` if it can, and another row does not.
+        """
+        servers = self._map.server_of[disks] if rows else disks
+        groups_on: dict[int, Mask] = {}
+        assigned = []
+        for row, draw in zip(rows, mixed(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True):
+            pieces = self._list_pieces(row)
+            if not pieces or self._get_row(pieces[0][0]) is None:
+                continue
+            for _, server in pieces:
+                if server not in groups_on:
+                    groups_on[server] = (servers == server).any(axis=1)
+            groups = np.flatnonzero(np.logical_and.reduce([groups_on[server] for _, server in pieces]))
+            alike = groups[has_lost[groups] == (len(pieces) < disks.shape[1])]
+            if len(groups := alike if len(alike) else groups):
+                group = int(groups[draw % len(groups)])
+                assigned.append((row, group, tuple(disks[group].tolist())))
+        if assigned:
+            self._apply(GroupsAssigned(tuple(assigned)))
+
+    def _get_first_disks(self, row: int) -> tuple[int, ...]:
+        """Return the disks that the group of a row had when the row joined it."""
+        if row in self._written:
+            return self._written[row][1]
+        return tuple(self._map.start_disks[self._get_group(row)].tolist())
+
+    def _find_disks(self, row: int, group: int) -> list[int]:
+        """Return the disk of each piece of a row, or -1. Replicas keep the positions that they have in their group."""
+        first = self._get_first_disks(row)
+        disks = [-1] * len(first)
+        others = []
+        for chunk, server in self._list_pieces(row):
+            piece = -1 if self._stripes is None else self._stripes.table.place_of(chunk)[1]
+            tried = (first[piece], *first, *self._map.disks[group].tolist())
+            on_server = (disk for disk in tried if self._server_of[disk] == server and disk not in disks)
+            disk = self._copied_to.get((chunk, server))
+            disk = next(on_server, int(self._first_disk[server])) if disk is None else disk
+            if piece >= 0 or disk in first:
+                disks[piece if piece >= 0 else first.index(disk)] = disk
+            else:
+                others.append(disk)
+        for disk in others:
+            disks[disks.index(-1)] = disk
+        return disks
+
+    # The methods of PlacementGroups
+
+    def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
+        """Record which disks a server reports as failed."""
+        if self._failed_disks.get(server, ()) != disks:
+            self._failed_disks[server] = disks
+            self._mapped_for = None
+
+    def note_full_disk(self, chunk: int, server: int, disk: int) -> None:
+        """See :meth:`.PlacementGroups.note_full_disk`."""
+        self.failures.forget(chunk)
+        self._full_disks[int(self._first_disk[server]) + disk] = self._count_free_bytes(server)
+
+    def find_block(self, chunk: int, *, leaving: int | None = None) -> Block:
+        """See :meth:`.PlacementGroups.find_block`."""
+        return self._locate_block(chunk, leaving)[0]
+
+    def _locate_block(self, chunk: int, leaving: int | None = None) -> tuple[Block, int]:
+        """Return the block, and the disk that has no room or -1."""
+        if (row := self._get_row(chunk)) is None or (group := self._get_group(row)) == NO_GROUP:
+            return Block.NONE, -1
+        disks = self._find_disks(row, group)
+        piece = None if self._stripes is None else self._stripes.table.place_of(chunk)[1]
+        if leaving is not None:
+            servers = [self._server_of[disk] for disk in disks]
+            if leaving not in servers:
+                return Block.NONE, -1
+            disks[servers.index(leaving) if piece is None else piece] = -1
+        if not self._may_block(group, length_bytes := self.chunks.get_length_bytes(chunk)):
+            return Block.NONE, -1
+        free_bytes = (self._view.capacity_bytes - self._view.used_bytes)[self._map.server_of[:-1]]
+        free_bytes[list(self._full_disks)] = -1
+        blocks = find_blocks(
+            self._map,
+            np.array([group]),
+            np.array([disks], dtype=np.int32),
+            sizes=np.array([length_bytes]),
+            free_bytes=free_bytes,
+            piece=piece,
+        )
+        return Block(blocks.reasons.item()), blocks.full_disks.item()
+
+    def _may_block(self, group: int, length_bytes: int) -> bool:
+        return any(disk < 0 or not self._has_room(disk, length_bytes) for disk in self._map.disks[group].tolist())
+
+    def count_blocked(self, chunk: int) -> int:
+        """See :meth:`.PlacementGroups.count_blocked`."""
+        missing = filter(self.chunks.is_repairable, self.chunks.list_members(chunk))
+        blocks = [block for block in map(self.find_block, missing) if block is not Block.NONE]
+        if self._stripes is not None or not blocks:
+            return len(blocks)
+        return self.chunks.count_missing(chunk)
+
+    def report_blocks(self) -> BlockedGroups:
+        """See :meth:`.PlacementGroups.report_blocks`."""
+        rows = {chunk: row for chunk in self.queue.blocked.chunks if (row := self._get_row(chunk)) is not None}
+        groups = np.array(list(map(self._get_group, rows.values())), dtype=np.int64)
+        reasons, full_disks = np.array(list(map(self._locate_block, rows)), dtype=np.int64).reshape(-1, 2).T
+        return BlockedGroups(groups, Blocks(reasons, full_disks), self.chunks.stripe_policy.rule)
+
+    def list_unfilled(self) -> Unfilled:
+        """See :meth:`.PlacementGroups.list_unfilled`."""
+        numbers = backfill.find_waiting_steps(self._backfills.backfills)
+        steps = self._backfills.steps
+        return Unfilled(self._step_groups[numbers], steps["target_disk"][numbers], steps["old_disk"][numbers])
+
+    def order_replicas(self, chunk: int, servers: tuple[int, ...]) -> tuple[int, ...] | None:
+        """See :meth:`.PlacementGroups.order_replicas`."""
+        if self._stripes is not None or self._get_row(chunk) is None or (group := self._get_group(chunk)) == NO_GROUP:
+            return None
+        disks = self._find_disks(chunk, group)
+        ranks = self._map.rank_pieces(np.array([group]), np.array([disks], dtype=np.int32))[0].tolist()
+        ranked = [self._server_of[disk] for _, disk in sorted(zip(ranks, disks, strict=True)) if disk >= 0]
+        # A surplus replica has no position.
+        return tuple(dict.fromkeys((*ranked, *servers)))
+
+    def find_primary_piece(self, stripe: int) -> int:
+        """See :meth:`.PlacementGroups.find_primary_piece`."""
+        if (group := self._get_group(stripe)) == NO_GROUP:
+            return 0
+        disks = np.array([self._find_disks(stripe, group)], dtype=np.int32)
+        return int(self._map.find_primaries(np.array([group]), disks)[0])
+
+    def note_written(self, chunk: int, group: WriteGroup) -> None:
+        """Log the group of a new row. What it lacks is due when its server is out, or now if that is alive."""
+        if (row := self._get_row(chunk)) is None:
+            return
+        self._apply(GroupsAssigned(((row, group.number, group.disks),), are_misplaced=group.is_misplaced))
+        if group.is_misplaced:
+            self._grown_groups.add(group.number)
+            self._move_steps.update(self.chunks.list_members(chunk))
+            if group.number not in self.list_unfilled().groups:
+                self._plan_by(self._planned_ns + _PLAN_EVERY_NS)
+        if group.out_ns is not None:
+            are_alive = all(self._view.alive[self._server_of[disk]] for disk in group.disks if disk >= 0)
+            for member in filter(self.chunks.is_repairable, self.chunks.list_members(chunk)):
+                self.queue.due_by_ns[member] = 0 if are_alive else group.out_ns
+
+    def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
+        """End the delay of the chunks that belong on a working disk of the server, and are stale or missing there."""
+        queue = self.queue
+        chunks = [chunk for chunk in queue.waiting | queue.due_by_ns if self._is_lacking(chunk, server)]
+        chunks += [chunk for chunk in stale if chunk in queue.waiting]
+        queue.due_by_ns.update(dict.fromkeys(chunks, now_ns))
+        self.add([chunk for chunk in chunks if chunk in queue.waiting], now_ns)
+
+    def _is_lacking(self, chunk: int, server: int) -> bool:
+        row = self._get_row(chunk)
+        if row is None or self._get_group(row) == NO_GROUP:
+            return False
+        disks = [
+            disk - self._first_disk[server] for disk in self._get_first_disks(row) if self._server_of[disk] == server
+        ]
+        working_count = sum(disk not in self._failed_disks.get(server, ()) for disk in disks)
+        return working_count > self.chunks.list_holders(chunk).count(server)
+
+    def find_stand_in(self, chunk: int, server: int, *, is_settled: bool) -> int | None:
+        """Return the holder from which a backfill would move the chunk to ``server``, if there is one.
+
+        Until the master ``is_settled``, it does not know which servers are absent, and takes none to be.
+        """
+        if is_settled and self._remap():
+            self._plan_by(0)
+        table = self.chunks.table
+        row = self._get_row(chunk)
+        if row is None or (group := self._get_group(row)) == NO_GROUP:
+            return None
+        if not table.sealed[chunk] or chunk in table.blocks or self._is_copied(chunk):
+            return None
+        wanted = self._map.server_of[(self._map.disks if is_settled else self._map.home_disks)[group]].tolist()
+        holders = self.chunks.list_holders(chunk)
+        if holders.count(server) >= wanted.count(server):
+            return None
+        for holder in self.chunks.locations.servers(chunk):
+            may_leave = self._stripes is not None or holder not in wanted
+            if may_leave and keeps_rule(
+                self.chunks.stripe_policy, self._view, holders, (*without(holders, holder), server)
+            ):
+                return holder
+        return None
+
+    # What the master and the metrics read
+
+    @property
+    def has_queued(self) -> bool:
+        """Always true: any change of the servers may remap groups."""
+        return True
+
+    @property
+    def awaited_slots(self) -> int:
+        """The slots for which the backfills of repairs and moves wait; see :func:`.backfill.find_awaited_slots`."""
+        return backfill.find_awaited_slots(self._backfills.queues)
+
+    @property
+    def waits_for(self) -> int:
+        """See :attr:`.RepairScheduler.waits_for`."""
+        awaited = self.awaited_slots
+        return awaited if self.slots.running and awaited != repair_limits.NONE else super().waits_for
+
+    @property
+    def next_due_ns(self) -> int | None:
+        """Next time at which a delayed repair or a new plan is due, or None."""
+        return min((time_ns for time_ns in (super().next_due_ns, self._plan_ns) if time_ns is not None), default=None)
+
+    def will_move(self, chunk: int) -> bool:
+        """Return whether a backfill is yet to move a replica of the chunk."""
+        return self._move_steps[chunk] > 0

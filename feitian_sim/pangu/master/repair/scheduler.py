@@ -1,6 +1,15 @@
-"""Starts the most urgent repairs for which there are free slots.
+"""Starts the most urgent repair for which there are servers and slots (GFS, SOSP 2003, sec. 4.3).
 
-Each missing piece of a stripe is rebuilt separately, destroyed ones first.
+The master calls :meth:`RepairScheduler.start_next_clone` until it returns None. Each call does the following:
+
+1. Stop if the cluster already runs as many clones as it may (:mod:`.slots`).
+2. Go through the waiting chunks, the most urgent first (:mod:`.queue`). Skip a chunk that is being written.
+3. Find the holders of the chunk that have a free slot. Skip the chunk if there are too few.
+4. Choose a target (:mod:`.targets`), and then a source near it (:mod:`.sources`). Skip the chunk if no target is free.
+5. Take the slots of these servers, and return the clone. :meth:`RepairScheduler.on_clone_ended` frees the slots.
+
+A replica is copied from one source. A piece of a stripe is rebuilt from several; each missing piece is rebuilt
+separately, destroyed ones first.
 """
 
 from __future__ import annotations
@@ -17,19 +26,18 @@ from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
+from feitian_sim.pangu.master.repair.groups import PlacementGroups
 from feitian_sim.pangu.master.repair.planner import RepairPlanner
 from feitian_sim.pangu.master.repair.queue import RepairQueue
 from feitian_sim.pangu.master.repair.slots import Clone, RepairSlots
 from feitian_sim.pangu.master.repair.sources import SourceChooser
 from feitian_sim.pangu.master.repair.targets import TargetChooser
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
-from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE, Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible
 from feitian_sim.pangu.recovery import repair_limits
-from feitian_sim.pangu.recovery.blocked_backfills import Block, BlockedGroups
-from feitian_sim.pangu.recovery.inactive_groups import Unfilled
+from feitian_sim.pangu.recovery.blocked_backfills import Block
 from feitian_sim.pangu.recovery.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, route_and_check
 
 
@@ -71,6 +79,8 @@ class RepairScheduler:
         self.targets = TargetChooser(
             config=config, chunks=chunks, planner=planner, slots=self.slots, failures=self.failures, stream=stream
         )
+        #: Does nothing unless the placement policy has groups.
+        self.groups = PlacementGroups()
         #: How the data for a missing piece of a stripe moves.
         self.plan: RepairPlan = DirectRepair()
         #: The limit when the last clone took its slots. Its command may be sent later, after servers have died.
@@ -82,125 +92,16 @@ class RepairScheduler:
         # When the planner is next asked for the number of slots; None if the answer does not depend on the time.
         self._review_ns: int | None = 0 if planner.is_overridden("count_slots") else None
 
-    @property
-    def limit(self) -> int:
-        """The maximum number of concurrent clones in the cluster."""
-        return require_integer(self.planner, "count_slots", self.planner.count_slots())
-
-    @property
-    def open_count(self) -> int:
-        """The number of chunks that wait for repair or are being cloned."""
-        return len(self.queue.waiting) + len(self.slots.running)
-
-    @property
-    def has_queued(self) -> bool:
-        """Whether :meth:`start_next_clone` may have something to do."""
-        return self.queue.has_entries
-
-    @property
-    def next_due_ns(self) -> int | None:
-        """Next time at which a delayed repair is due, or more repairs may start; None if none waits for a time."""
-        if not self.has_queued:
-            return None
-        allowed_ns = self.slots.starts.blocked_until_ns if self.queue.due_count else None
-        review_ns = self._review_ns if self._review_ns and self.queue.waiting else None
-        times_ns = (self.queue.next_due_ns, allowed_ns, review_ns)
-        return min((time_ns for time_ns in times_ns if time_ns is not None), default=None)
-
-    @property
-    def waits_for(self) -> int:
-        """The limit that holds back the waiting chunks: a constant of ``repair_limits``, or ``NONE``.
-
-        Valid once no more clones can start.
-        """
-        queue = self.queue
-        if not queue.waiting:
-            return repair_limits.NONE
-        if queue.due_count and self.slots.starts.blocked_until_ns is not None:
-            return repair_limits.STARTS
-        if self.slots.running:
-            if not queue.due_count or self._last_wait is _Wait.WRITER:
-                return repair_limits.NONE
-            is_full = len(self.slots.running) >= self.limit_at_last_start
-            return repair_limits.CLUSTER_SLOTS if is_full else repair_limits.SERVER_SLOTS
-        if queue.blocked.chunks or (queue.due_count and self._last_wait is _Wait.TARGET):
-            chunk = next(iter(queue.blocked.chunks or queue.waiting))
-            return repair_limits.DISK_SPACE if self.lacks_space(chunk) else repair_limits.NO_TARGET
-        return repair_limits.OTHER if queue.next_due_ns is None else repair_limits.DELAY
-
-    def lacks_space(self, chunk: int) -> bool:
-        """Return whether a chunk without a target has none because disks are full."""
-        block = self.find_block(chunk)
-        return self.targets.lacks_space(chunk) if block is Block.NONE else block is Block.NO_ROOM
-
-    def find_block(self, chunk: int, *, leaving: int | None = None) -> Block:
-        """Return what blocks the backfill that would repair the chunk, or move it off the server ``leaving``."""
-        return Block.NONE
-
-    def count_blocked(self, chunk: int) -> int:
-        """Return how many pieces of the chunk, or of its stripe, are missing because their backfill is blocked."""
-        return 0
-
-    def report_blocks(self) -> BlockedGroups | None:
-        """Return what blocks the repairs of placement groups now; None if there are no such groups."""
-        return None
-
-    def note_full_disk(self, chunk: int, server: int, disk: int) -> None:
-        """Record that a server has rejected the backfill of a chunk, because this disk of its own is full."""
-
-    def list_open_since(self) -> Iterator[tuple[int, int]]:
-        """Yield (chunk, time queued) for each chunk that is waiting for repair or being cloned."""
-        yield from self.queue.waiting.items()
-        for clone in self.slots.running.values():
-            yield clone.chunk, clone.queued_ns
-
-    def note_servers(self) -> None:
-        """Call this when a server of the view has died or returned, or its number of disks has changed."""
-        self._stalled_at = None
-        self.slots.note_servers()
-        self.targets.note_servers()
-        self._sources.forget()
-
-    def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
-        """Record which disks a server reports as failed. They matter only to a scheduler that chooses disks."""
-
-    def list_unfilled(self) -> Unfilled:
-        """Return the backfills of placement groups that wait for their slots."""
-        return Unfilled(*np.zeros((3, 0), dtype=np.int64))
-
-    def order_replicas(self, chunk: int, servers: tuple[int, ...]) -> tuple[int, ...] | None:
-        """Return the ``servers`` of a replicated chunk in the order of its placement group; None if it has none."""
-        return None
-
-    def find_primary_piece(self, stripe: int) -> int:
-        """Return the piece of a stripe that its placement group names as the primary; 0 if it has none."""
-        return 0
-
-    def note_written(self, chunk: int, group: WriteGroup) -> None:
-        """Record the placement group of a new chunk, or of its stripe. It matters only to a scheduler that backfills."""
-
-    def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
-        """Record that a server has registered again, with these stale replicas. Only backfills then skip the delay."""
-
-    def find_stand_in(self, chunk: int, server: int, *, is_settled: bool) -> int | None:
-        """Return the holder whose copy gives way to the surplus one of a returned server; None unless groups decide."""
-        return None
-
-    def add(self, chunks: Iterable[int], now_ns: int, queued_ns: int | None = None) -> None:
-        """Queue chunks that may be under-replicated, unless they are being cloned.
-
-        ``queued_ns``: when they first entered the queue, if they return to it for a further replica.
-        """
-        idle = [chunk for chunk in chunks if chunk not in self.slots.running]
-        self._sources.forget(idle)
-        self.queue.add(idle, now_ns, queued_ns)
-
     def start_next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
-        """Return the next repair to start, with its slots taken, or None if none can start now."""
+        """Take the slots of the most urgent repair that can start now, and return its clone; None if there is none.
+
+        ``may_repair(chunk)`` is false while the chunk is being written.
+        """
         self._advance(now_ns)
-        if not self.queue.due_count or not self.slots.may_start(now_ns) or len(self.slots.running) >= self.limit:
+        if not self.queue.due_count or not self._has_cluster_slot(now_ns):
             return None
         if self._stalled_at == self.queue.due_count:
+            # Nothing has changed since the last search, which found no repair.
             return None
         self._stalled_at = None
         waits: list[_Wait] = []
@@ -213,30 +114,9 @@ class RepairScheduler:
             self._stalled_at = self.queue.due_count
         return None
 
-    def on_clone_ended(
-        self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()
-    ) -> Clone | None:
-        """Release the slots of the chunk's finished or failed repair, and return that repair.
-
-        ``at_fault`` lists the source servers that failed while a piece of a stripe was rebuilt.
-        """
-        self._stalled_at = None
-        clone = self.slots.release(chunk)
-        if clone is None:
-            return None
-        if failed:
-            self.failures.record(clone, at_fault)
-        else:
-            self.failures.forget(chunk)
-            if clone.stripe is not None:
-                self.queue.note_restored(chunk)
-                self._sources.forget(clone.stripe.chunks)
-        return clone
-
-    def _advance(self, now_ns: int) -> None:
-        if self._review_ns is not None:
-            self._review_ns = now_ns + SECOND
-        self.queue.advance(now_ns)
+    def _has_cluster_slot(self, now_ns: int) -> bool:
+        """Return whether the limits of the whole cluster, on starts and on running clones, allow one more clone."""
+        return self.slots.may_start(now_ns) and len(self.slots.running) < self.limit
 
     def _search_rank(self, rank: int, waits: list[_Wait], now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
         """Start the first possible repair of a rank. Add to ``waits`` what each skipped chunk waits for."""
@@ -244,6 +124,7 @@ class RepairScheduler:
         skipped = []
         clone = None
         while clone is None and len(waits) < self._max_checks:
+            # A shortcut: skip at once the chunks at the front whose sources are still busy.
             if count := self._sources.keep_waiting(islice(self.queue.peek(rank), self._max_checks - len(waits))):
                 self._last_wait = _Wait.SOURCE
                 waiting = [chunk for chunk in self.queue.pop(rank, count) if chunk not in self.queue.blocked.chunks]
@@ -264,20 +145,13 @@ class RepairScheduler:
             else:
                 clone = outcome
                 if clone.chunk != chunk:
+                    # Another piece of its stripe went first.
                     skipped.append(chunk)
         self.queue.put_back(rank, skipped)
         return clone
 
-    def _block_backfill(self, chunk: int) -> bool:
-        """Add a waiting chunk to the blocked ones if its backfill is blocked, and return whether it is."""
-        if self.find_block(chunk) is Block.NONE:
-            return False
-        # Its next attempt is a backfill again.
-        self.failures.forget(chunk)
-        self.queue.blocked.add(chunk, self.chunks.get_length_bytes(chunk))
-        return True
-
     def _try_start(self, chunk: int, now_ns: int) -> Clone | _Wait:
+        """Start the repair of a chunk and return its clone, or return what the chunk must wait for."""
         if self._block_backfill(chunk):
             return _Wait.TARGET
         stripes = self.chunks.get_stripes(chunk)
@@ -286,6 +160,7 @@ class RepairScheduler:
         return self._try_rebuild(stripes, self._choose_piece(chunk), now_ns)
 
     def _try_copy(self, chunk: int, now_ns: int) -> Clone | _Wait:
+        """Start to copy a replica from one holder with a free slot (steps 3 to 5)."""
         holders = self.chunks.locations.servers(chunk)
         free = self._sources.list_free(holders)
         if not free:
@@ -297,51 +172,6 @@ class RepairScheduler:
         prefers_rack = prefers_rack_source(self._config, self.chunks.get_policy(chunk))
         source = self._sources.choose(chunk, free, target, prefers_rack=prefers_rack)
         return self._start(chunk, now_ns, source=source, target=target)
-
-    def _choose_piece(self, chunk: int) -> int:
-        """Return the piece, or in place of one on a dead server, which may return, a destroyed one of its stripe."""
-        locations = self.chunks.locations
-        absent = locations.count_absent(self.chunks.table.count)
-        for member in self.chunks.list_members(chunk) if absent[chunk] else ():
-            is_queued = member in self.queue.waiting and member not in self.queue.blocked.chunks
-            is_destroyed = is_queued and not absent[member] and not locations.copies(member)
-            if is_destroyed and self.find_block(member) is Block.NONE:
-                return member
-        return chunk
-
-    def _try_rebuild(self, stripes: StripeLocations, chunk: int, now_ns: int) -> Clone | _Wait:
-        view = self._view
-        stripe = stripes.place(stripes.table.place_of(chunk)[0])
-        holders = [server for server in stripe.servers if server != NONE]
-        free = self._sources.list_free(holders)
-        busy = [server for server in holders if server not in free]
-        avoided = self.failures.get_avoided(chunk)
-        reads = stripes.choose_reads(chunk, stripe, view.clones_out, busy, avoided)
-        if reads is None:
-            fewest = stripe.repair_reads(stripes.code, stripe.chunks.index(chunk), stripe.missing) or ()
-            self._sources.wait(chunk, holders, needed=min(len(fewest), stripes.code.data_count), is_rebuild=True)
-            return _Wait.SOURCE
-        running = self.slots.running
-        beside = (*holders, *(running[member].target for member in stripe.chunks if member in running))
-        if self.chunks.stripe_policy.rule is None:
-            beside = tuple(dict.fromkeys(beside))
-        target = self._choose_target(chunk, beside, free)
-        if target is None:
-            return _Wait.TARGET
-        costs = self.plan.rank_servers(view, target)
-        if not np.array_equal(costs, view.clones_out):
-            reads = stripes.choose_reads(chunk, stripe, np.asarray(costs), busy, avoided) or reads
-        helpers = {piece: stripe.servers[piece] for piece in reads}
-        repair = PieceRepair(self.chunks.get_length_bytes(chunk), helpers, target, view)
-        return self._start(
-            chunk,
-            now_ns,
-            source=next(iter(helpers.values()), target),
-            target=target,
-            stripe=stripe,
-            reads=stripe.to_ranges(stripes.code, reads),
-            trees=route_and_check(self.plan, repair) if reads else ({},),
-        )
 
     def _choose_target(self, chunk: int, holders: tuple[int, ...], sources: list[int]) -> int | None:
         """Return the target of a repair, or None. The chunk is blocked if not even a busy server can store it."""
@@ -395,3 +225,162 @@ class RepairScheduler:
         self.limit_at_last_start = self.limit
         self._last_wait = None
         return clone
+
+    def on_clone_ended(
+        self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()
+    ) -> Clone | None:
+        """Release the slots of the chunk's finished or failed repair, and return that repair.
+
+        ``at_fault`` lists the source servers that failed while a piece of a stripe was rebuilt.
+        """
+        self._stalled_at = None
+        clone = self.slots.release(chunk)
+        if clone is None:
+            return None
+        if failed:
+            self.failures.record(clone, at_fault)
+        else:
+            self.failures.forget(chunk)
+            if clone.stripe is not None:
+                self.queue.note_restored(chunk)
+                self._sources.forget(clone.stripe.chunks)
+        return clone
+
+    # Rebuilding a piece of a stripe
+
+    def _choose_piece(self, chunk: int) -> int:
+        """Return the piece, or in place of one on a dead server, which may return, a destroyed one of its stripe."""
+        locations = self.chunks.locations
+        absent = locations.count_absent(self.chunks.table.count)
+        for member in self.chunks.list_members(chunk) if absent[chunk] else ():
+            is_queued = member in self.queue.waiting and member not in self.queue.blocked.chunks
+            is_destroyed = is_queued and not absent[member] and not locations.copies(member)
+            if is_destroyed and self.groups.find_block(member) is Block.NONE:
+                return member
+        return chunk
+
+    def _try_rebuild(self, stripes: StripeLocations, chunk: int, now_ns: int) -> Clone | _Wait:
+        """Start to rebuild a piece from other pieces of its stripe, whose servers all need a free slot."""
+        view = self._view
+        stripe = stripes.place(stripes.table.place_of(chunk)[0])
+        holders = [server for server in stripe.servers if server != NONE]
+        free = self._sources.list_free(holders)
+        busy = [server for server in holders if server not in free]
+        avoided = self.failures.get_avoided(chunk)
+        reads = stripes.choose_reads(chunk, stripe, view.clones_out, busy, avoided)
+        if reads is None:
+            fewest = stripe.repair_reads(stripes.code, stripe.chunks.index(chunk), stripe.missing) or ()
+            self._sources.wait(chunk, holders, needed=min(len(fewest), stripes.code.data_count), is_rebuild=True)
+            return _Wait.SOURCE
+        running = self.slots.running
+        beside = (*holders, *(running[member].target for member in stripe.chunks if member in running))
+        if self.chunks.stripe_policy.rule is None:
+            beside = tuple(dict.fromkeys(beside))
+        target = self._choose_target(chunk, beside, free)
+        if target is None:
+            return _Wait.TARGET
+        costs = self.plan.rank_servers(view, target)
+        if not np.array_equal(costs, view.clones_out):
+            reads = stripes.choose_reads(chunk, stripe, np.asarray(costs), busy, avoided) or reads
+        helpers = {piece: stripe.servers[piece] for piece in reads}
+        repair = PieceRepair(self.chunks.get_length_bytes(chunk), helpers, target, view)
+        return self._start(
+            chunk,
+            now_ns,
+            source=next(iter(helpers.values()), target),
+            target=target,
+            stripe=stripe,
+            reads=stripe.to_ranges(stripes.code, reads),
+            trees=route_and_check(self.plan, repair) if reads else ({},),
+        )
+
+    # Changes of the queue and of the servers
+
+    def add(self, chunks: Iterable[int], now_ns: int, queued_ns: int | None = None) -> None:
+        """Queue chunks that may be under-replicated, unless they are being cloned.
+
+        ``queued_ns``: when they first entered the queue, if they return to it for a further replica.
+        """
+        idle = [chunk for chunk in chunks if chunk not in self.slots.running]
+        self._sources.forget(idle)
+        self.queue.add(idle, now_ns, queued_ns)
+
+    def _advance(self, now_ns: int) -> None:
+        if self._review_ns is not None:
+            self._review_ns = now_ns + SECOND
+        self.queue.advance(now_ns)
+
+    def _block_backfill(self, chunk: int) -> bool:
+        """Add a waiting chunk to the blocked ones if its backfill is blocked, and return whether it is."""
+        if self.groups.find_block(chunk) is Block.NONE:
+            return False
+        # Its next attempt is a backfill again.
+        self.failures.forget(chunk)
+        self.queue.blocked.add(chunk, self.chunks.get_length_bytes(chunk))
+        return True
+
+    def note_servers(self) -> None:
+        """Call this when a server of the view has died or returned, or its number of disks has changed."""
+        self._stalled_at = None
+        self.slots.note_servers()
+        self.targets.note_servers()
+        self._sources.forget()
+
+    # What the master and the metrics read
+
+    @property
+    def limit(self) -> int:
+        """The maximum number of concurrent clones in the cluster."""
+        return require_integer(self.planner, "count_slots", self.planner.count_slots())
+
+    @property
+    def open_count(self) -> int:
+        """The number of chunks that wait for repair or are being cloned."""
+        return len(self.queue.waiting) + len(self.slots.running)
+
+    @property
+    def has_queued(self) -> bool:
+        """Whether :meth:`start_next_clone` may have something to do."""
+        return self.queue.has_entries
+
+    @property
+    def next_due_ns(self) -> int | None:
+        """Next time at which a delayed repair is due, or more repairs may start; None if none waits for a time."""
+        if not self.has_queued:
+            return None
+        allowed_ns = self.slots.starts.blocked_until_ns if self.queue.due_count else None
+        review_ns = self._review_ns if self._review_ns and self.queue.waiting else None
+        times_ns = (self.queue.next_due_ns, allowed_ns, review_ns)
+        return min((time_ns for time_ns in times_ns if time_ns is not None), default=None)
+
+    @property
+    def waits_for(self) -> int:
+        """The limit that holds back the waiting chunks: a constant of ``repair_limits``, or ``NONE``.
+
+        Valid once no more clones can start.
+        """
+        queue = self.queue
+        if not queue.waiting:
+            return repair_limits.NONE
+        if queue.due_count and self.slots.starts.blocked_until_ns is not None:
+            return repair_limits.STARTS
+        if self.slots.running:
+            if not queue.due_count or self._last_wait is _Wait.WRITER:
+                return repair_limits.NONE
+            is_full = len(self.slots.running) >= self.limit_at_last_start
+            return repair_limits.CLUSTER_SLOTS if is_full else repair_limits.SERVER_SLOTS
+        if queue.blocked.chunks or (queue.due_count and self._last_wait is _Wait.TARGET):
+            chunk = next(iter(queue.blocked.chunks or queue.waiting))
+            return repair_limits.DISK_SPACE if self.lacks_space(chunk) else repair_limits.NO_TARGET
+        return repair_limits.OTHER if queue.next_due_ns is None else repair_limits.DELAY
+
+    def lacks_space(self, chunk: int) -> bool:
+        """Return whether a chunk without a target has none because disks are full."""
+        block = self.groups.find_block(chunk)
+        return self.targets.lacks_space(chunk) if block is Block.NONE else block is Block.NO_ROOM
+
+    def list_open_since(self) -> Iterator[tuple[int, int]]:
+        """Yield (chunk, time queued) for each chunk that is waiting for repair or being cloned."""
+        yield from self.queue.waiting.items()
+        for clone in self.slots.running.values():
+            yield clone.chunk, clone.queued_ns

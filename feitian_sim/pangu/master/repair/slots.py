@@ -84,35 +84,6 @@ class RepairSlots:
         #: Shared with the moves of drains.
         self.starts = StartLimit(heartbeat_ns)
 
-    @property
-    def cluster_limit(self) -> int:
-        """The clones that the settings allow in the cluster at once."""
-        return self._count_live().slots
-
-    @property
-    def used_count(self) -> int:
-        """The slots of servers that are occupied: one at each target, and one at each source."""
-        return sum(1 + len(clone.sources) for clone in self.running.values())
-
-    def note_servers(self) -> None:
-        """Call this when a server of the view has died or returned, or its number of disks has changed."""
-        self._live = None
-
-    def may_start(self, now_ns: int) -> bool:
-        """Return whether ``starts_per_server`` allows another repair or drain move now."""
-        per_server = self._config.starts_per_server
-        return per_server is None or self.starts.allows(per_server * self._count_live().servers, now_ns)
-
-    def find_busy_targets(self) -> Mask:
-        """Return a mask of the servers without a free slot as a target."""
-        return self._view.clones_in >= self.max_incoming
-
-    def list_incoming(self, server: int) -> list[int]:
-        """Return the chunks that are being restored on a server."""
-        if not self._view.clones_in[server]:
-            return []
-        return [chunk for chunk, clone in self.running.items() if clone.target == server]
-
     def take(self, clone: Clone) -> None:
         """Occupy the slots of a clone that starts."""
         self.running[clone.chunk] = clone
@@ -132,6 +103,35 @@ class RepairSlots:
                 self.busy_sources.discard(source)
             self._view.clones_in[clone.target] -= 1
         return clone
+
+    def may_start(self, now_ns: int) -> bool:
+        """Return whether ``starts_per_server`` allows another repair or drain move now."""
+        per_server = self._config.starts_per_server
+        return per_server is None or self.starts.allows(per_server * self._count_live().servers, now_ns)
+
+    def find_busy_targets(self) -> Mask:
+        """Return a mask of the servers without a free slot as a target."""
+        return self._view.clones_in >= self.max_incoming
+
+    @property
+    def cluster_limit(self) -> int:
+        """The clones that the settings allow in the cluster at once."""
+        return self._count_live().slots
+
+    @property
+    def used_count(self) -> int:
+        """The slots of servers that are occupied: one at each target, and one at each source."""
+        return sum(1 + len(clone.sources) for clone in self.running.values())
+
+    def note_servers(self) -> None:
+        """Call this when a server of the view has died or returned, or its number of disks has changed."""
+        self._live = None
+
+    def list_incoming(self, server: int) -> list[int]:
+        """Return the chunks that are being restored on a server."""
+        if not self._view.clones_in[server]:
+            return []
+        return [chunk for chunk, clone in self.running.items() if clone.target == server]
 
     def _count_live(self) -> _Live:
         if self._live is None:

@@ -1,8 +1,11 @@
 """The servers from which a clone reads.
 
-A replica is copied from the holder that the planner chooses, in the target's zone where that is possible. A rebuild takes
-a slot on every server that it reads from. While it waits for these slots, they are withheld from less urgent repairs,
-which would starve it.
+1. A source is a live holder with a free slot.
+2. Holders that have not failed this chunk are preferred if they are in the target's zone or, if so configured, its rack.
+3. The planner chooses among these: by default the one that sends the fewest clones.
+
+A rebuild takes a slot on every server that it reads from. While it waits for these slots, they are withheld from less
+urgent repairs, which would starve it.
 """
 
 from __future__ import annotations
@@ -35,6 +38,22 @@ class SourceChooser:
         self._withheld: set[int] = set()
         self._awaited: set[int] = set()
         self._demands: dict[int, _Demand] = {}
+
+    def list_free(self, holders: Sequence[int]) -> list[int]:
+        """Return the live holders that have a slot as a source for the present rank."""
+        with_slot = (server for server in holders if server not in self._slots.busy_sources)
+        return [server for server in with_slot if self._view.alive[server] and server not in self._withheld]
+
+    def choose(self, chunk: int, free: list[int], target: int, *, prefers_rack: bool) -> int:
+        """Return the planner's choice among ``free``: in the target's rack if ``prefers_rack``, or else in its zone."""
+        view = self._view
+        untried = [server for server in free if server not in self._failures.get_avoided(chunk)]
+        in_rack = [server for server in untried if prefers_rack and view.rack[server] == view.rack[target]]
+        in_zone = [server for server in untried if view.zone[server] == view.zone[target]]
+        servers = in_rack or in_zone or free
+        return require_among(self._planner, "choose_source", self._planner.choose_source(chunk, servers), servers)
+
+    # Chunks that wait for a source
 
     def start_rank(self, rank: int) -> None:
         """Record that the search has reached a rank. A search begins with rank 0."""
@@ -71,17 +90,3 @@ class SourceChooser:
         """End the waits of chunks whose holders may have changed; by default of all."""
         for chunk in list(self._demands) if chunks is None else chunks:
             self._demands.pop(chunk, None)
-
-    def list_free(self, holders: Sequence[int]) -> list[int]:
-        """Return the live holders that have a slot as a source for the present rank."""
-        with_slot = (server for server in holders if server not in self._slots.busy_sources)
-        return [server for server in with_slot if self._view.alive[server] and server not in self._withheld]
-
-    def choose(self, chunk: int, free: list[int], target: int, *, prefers_rack: bool) -> int:
-        """Return the planner's choice among ``free``: in the target's rack if ``prefers_rack``, or else in its zone."""
-        view = self._view
-        untried = [server for server in free if server not in self._failures.get_avoided(chunk)]
-        in_rack = [server for server in untried if prefers_rack and view.rack[server] == view.rack[target]]
-        in_zone = [server for server in untried if view.zone[server] == view.zone[target]]
-        servers = in_rack or in_zone or free
-        return require_among(self._planner, "choose_source", self._planner.choose_source(chunk, servers), servers)

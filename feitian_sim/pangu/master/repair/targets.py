@@ -1,9 +1,11 @@
-"""The server on which a clone is stored.
+"""The server on which a clone is stored. A restored chunk obeys the same placement rules as a new one.
 
-The placement policy chooses it given the remaining replicas, so that restored chunks obey the same rules as new ones. A
-repair waits for a busy legal target rather than take an illegal one. Under a spread rule, it counts the targets of the
-repairs and moves of its stripe that are in progress. If no legal server is left it takes the most even place
-(:mod:`..legal_targets`, :mod:`..misplaced`).
+1. Take the servers that accept copies and have room, without those that hold the chunk.
+2. Under a spread rule, take the legal servers, and count the repairs and moves of the stripe that are in progress. If no
+   server is legal, take those that give the most even spread (:mod:`..legal_targets`, :mod:`..misplaced`).
+3. Leave out suspected servers, and those that have failed this chunk, as long as there are others.
+4. Let the planner, or else the placement policy, choose among the rest that have a free slot. A repair waits for a busy
+   legal target rather than take an illegal one.
 """
 
 from __future__ import annotations
@@ -58,10 +60,6 @@ class TargetChooser:
         # By chunk that waits for a busy target: its holders, and the free servers that did not suit it.
         self._declined: dict[int, tuple[tuple[int, ...], Mask]] = {}
 
-    def note_servers(self) -> None:
-        """Call this when a server has died or returned, which changes what is worth waiting for."""
-        self._declined.clear()
-
     def choose(self, chunk: int, holders: tuple[int, ...], sources: Sequence[int]) -> int | None:
         """Return the target for one more copy beside ``holders``, of which ``sources`` have a free slot.
 
@@ -115,38 +113,6 @@ class TargetChooser:
             self._declined[chunk] = holders, free
         return target
 
-    def exists(self, chunk: int, holders: tuple[int, ...]) -> bool:
-        """Return whether any server, even a busy one, can store one more copy beside ``holders``."""
-        length_bytes = self._chunks.get_length_bytes(chunk)
-        rule = self._chunks.get_policy(chunk).rule
-        if rule is None:
-            return bool(self._view.find_copy_targets(holders, length_bytes).any())
-        return bool(find_best_targets(rule, self._view, holders, length_bytes).any())
-
-    def lacks_space(self, chunk: int) -> bool:
-        """Return whether all possible targets of a chunk are full."""
-        if not self._chunks.table.knows(chunk):
-            return False
-        targets = possible_targets(self._chunks.get_policy(chunk), self._view, self._chunks.list_holders(chunk))
-        return bool(explain_full(self._view, targets, self._chunks.get_length_bytes(chunk)))
-
-    def find_worse(self, chunk: int, holders: tuple[int, ...]) -> Mask:
-        """Return a mask of the holders or, under a spread rule, of the servers that are worse than the best ones."""
-        view = self._view
-        rule = self._chunks.get_policy(chunk).rule
-        if rule is None:
-            return np.bincount(holders, minlength=view.count) > 0
-        length_bytes = self._chunks.get_length_bytes(chunk)
-        best = find_best_targets(rule, view, holders, length_bytes, self._failures.list_abandoned_targets(chunk))
-        if not best.any():
-            best = find_best_targets(rule, view, holders, length_bytes)
-        for move in map(self.move_of, self._chunks.list_members(chunk)):
-            if move is not None and move.source in holders:
-                # If no server suits both outcomes of the move, the repair goes first and the move is rejected.
-                both = best & rule.allowed(view, (*without(holders, move.source), move.target))
-                best = both if both.any() else best
-        return ~best
-
     def _choose_among(self, chunk: int, holders: tuple[int, ...], allowed: Mask, free: Mask) -> int | None:
         policy = self._chunks.get_policy(chunk)
         if self._asks_planner:
@@ -167,3 +133,39 @@ class TargetChooser:
         if self._chunks.get_stripes(chunk) is None:
             return propose()
         return choose_least_busy(propose, self._view, self._slots.max_clones)
+
+    def find_worse(self, chunk: int, holders: tuple[int, ...]) -> Mask:
+        """Return a mask of the holders or, under a spread rule, of the servers that are worse than the best ones."""
+        view = self._view
+        rule = self._chunks.get_policy(chunk).rule
+        if rule is None:
+            return np.bincount(holders, minlength=view.count) > 0
+        length_bytes = self._chunks.get_length_bytes(chunk)
+        best = find_best_targets(rule, view, holders, length_bytes, self._failures.list_abandoned_targets(chunk))
+        if not best.any():
+            best = find_best_targets(rule, view, holders, length_bytes)
+        for move in map(self.move_of, self._chunks.list_members(chunk)):
+            if move is not None and move.source in holders:
+                # If no server suits both outcomes of the move, the repair goes first and the move is rejected.
+                both = best & rule.allowed(view, (*without(holders, move.source), move.target))
+                best = both if both.any() else best
+        return ~best
+
+    def exists(self, chunk: int, holders: tuple[int, ...]) -> bool:
+        """Return whether any server, even a busy one, can store one more copy beside ``holders``."""
+        length_bytes = self._chunks.get_length_bytes(chunk)
+        rule = self._chunks.get_policy(chunk).rule
+        if rule is None:
+            return bool(self._view.find_copy_targets(holders, length_bytes).any())
+        return bool(find_best_targets(rule, self._view, holders, length_bytes).any())
+
+    def lacks_space(self, chunk: int) -> bool:
+        """Return whether all possible targets of a chunk are full."""
+        if not self._chunks.table.knows(chunk):
+            return False
+        targets = possible_targets(self._chunks.get_policy(chunk), self._view, self._chunks.list_holders(chunk))
+        return bool(explain_full(self._view, targets, self._chunks.get_length_bytes(chunk)))
+
+    def note_servers(self) -> None:
+        """Call this when a server has died or returned, which changes what is worth waiting for."""
+        self._declined.clear()

@@ -347,7 +347,7 @@ def _reserved_space_is_kept(patch: Patch, hit: Hit) -> None:
     fail = Cloning._fail
 
     def kept(self: Cloning, call: Any, reason: str, *, damaged: bool = False) -> None:
-        if self._rooms.pop(call.message.chunk, None) is not None:
+        if self._reservations.pop(call.message.chunk, None) is not None:
             hit()
         fail(self, call, reason, damaged=damaged)
 

@@ -39,7 +39,7 @@ def _failed_store_counts(patch: Patch, hit: Hit) -> None:
 
 
 def _pieces_shifted(patch: Patch, hit: Hit) -> None:
-    decoded = stripe_coding.decoded  # type: ignore[attr-defined]
+    decoded = stripe_coding.decode_piece  # type: ignore[attr-defined]
 
     def shifted(code: Any, stripe: Any, piece: int, read: Any) -> Any:
         if piece < code.data_count:
