@@ -190,7 +190,7 @@ class Drains:
             return _LATER
         if (block := context.repair.groups.find_block(chunk, leaving=drain.server)) is not Block.NONE:
             return block.explain(context.get_policy(chunk).rule)
-        choose_reader = partial(self._moves.reader, "drain", holders, chunk + now_ns // self._retry_ns)
+        choose_reader = partial(self._moves.choose_reader, "drain", holders, chunk + now_ns // self._retry_ns)
         if choose_reader() is None:
             return _BUSY
         busy = np.flatnonzero(self._moves.find_busy_targets("drain")).tolist()

@@ -204,9 +204,9 @@ class Migration:
             # The table's dtype is as narrow as its values; sums and products of a user's rebalancer need the whole range.
             lengths=table.lengths.astype(np.int64),
             chunks_on=self._create_movable_lister(),
-            holders=context.group,
+            holders=context.list_holders,
             policy_of=context.get_policy,
-            members=context.members,
+            members=context.list_members,
             moves=tuple(in_flight),
             degraded=self._count_degraded(),
             stream=self._stream,

@@ -74,7 +74,7 @@ class MisplacedChunks:
                 self._chunks.pop(chunk, None)
         self._note(chunks[~coded].tolist(), context.locations.servers_of(chunks[~coded].tolist()))
         firsts = list(dict.fromkeys(context.list_members(chunk)[0] for chunk in chunks[coded].tolist()))
-        self._note(firsts, list(map(context.group, firsts)))
+        self._note(firsts, list(map(context.list_holders, firsts)))
 
     def _note(self, chunks: list[int], groups: list[tuple[int, ...]]) -> None:
         """Evaluate chunks, in one step for each rule and number of replicas."""

@@ -49,5 +49,5 @@ class MisplacedRepairs:
 
 
 def _locate(context: MasterContext, width: int, chunks: Ints) -> tuple[Ints, Ints]:
-    rows = [row for row in map(context.group, chunks.tolist()) if len(row) == width]
+    rows = [row for row in map(context.list_holders, chunks.tolist()) if len(row) == width]
     return np.array(rows, dtype=np.int64), np.ones(len(rows), dtype=np.int64)

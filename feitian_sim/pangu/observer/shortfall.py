@@ -76,9 +76,7 @@ class Shortfall:
     @property
     def unreadable(self) -> int:
         """The number of file chunks that hold data, and cannot be read or decoded or are below the minimum."""
-        return sum(self._levels()[-self._minimum.replicas :]) + (
-            0 if self._stripes is None else self._stripes.list_unreadable
-        )
+        return sum(self._levels()[-self._minimum.replicas :]) + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
     def has_blocked(self) -> bool:

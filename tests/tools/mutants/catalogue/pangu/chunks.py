@@ -239,7 +239,7 @@ class _Unchecked:
         self._replicas = replicas
         self._hit = hit
 
-    def stored(self, chunk: int) -> Stored | None:
+    def get_stored(self, chunk: int) -> Stored | None:
         found: Stored | None = self._replicas.get_stored(chunk)
         if found is None or found.sound:
             return found
