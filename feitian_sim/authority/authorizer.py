@@ -149,7 +149,7 @@ class Authorizer:
 
     def present(self, credential: Any, need: Need, message: Any) -> Capability | None:
         """Select the caller's capability to send with ``message``, preferring one that covers ``need``."""
-        fitting: Capability | None = credential.fitting(need, message)
+        fitting: Capability | None = credential.find_capability(need, message)
         return fitting
 
     def check(self, machine: str, subject: str, capability: Any, permission: str, resource: str) -> Verdict:
@@ -169,7 +169,7 @@ class Authorizer:
                     self._sim.emit(Allowed(machine, subject, permission, resource))
                 return self._allowed
             return self._reject(machine, subject, permission, resource, reason, self._config.check_cpu)
-        return self._first_sight(trust, machine, subject, capability, permission, resource)
+        return self._check_uncached(trust, machine, subject, capability, permission, resource)
 
     def _check_without_capability(self, machine: str, subject: str, resource: str) -> Verdict:
         """Check a call without a capability: an authenticated process may only request its own capabilities."""
@@ -180,7 +180,7 @@ class Authorizer:
             self._sim.emit(Allowed(machine, subject, "", resource))
         return self._allowed
 
-    def _first_sight(
+    def _check_uncached(
         self, trust: MachineTrust, machine: str, subject: str, capability: Any, permission: str, resource: str
     ) -> Verdict:
         config = self._config

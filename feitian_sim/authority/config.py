@@ -69,7 +69,7 @@ class ZhongkuiConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _consistent(self) -> ZhongkuiConfig:
+    def _check_durations(self) -> ZhongkuiConfig:
         if self.renew_before >= self.lifetime:
             raise ValueError(
                 "renew_before must be below lifetime: a capability would have to be renewed before its issue"

@@ -23,7 +23,7 @@ from feitian_sim.zhongkui import (
     Revocations,
     Signatures,
     SigningKey,
-    delegated,
+    delegate,
     key_pair,
 )
 from feitian_sim.zhongkui.verify import permits
@@ -83,7 +83,7 @@ class Credential:
         self.expires_ns = min((capability.grant.expires_ns for capability in capabilities), default=0)
         self.renewals += 1
 
-    def fitting(self, need: Need, message: Any) -> Capability | None:
+    def find_capability(self, need: Need, message: Any) -> Capability | None:
         """Return a capability that covers the message.
 
         If none matches, return any capability, so that the server reports which permission is missing.
@@ -148,41 +148,41 @@ class CredentialIssuer:
     ) -> Capability:
         """Issue a root (non-delegated) capability valid from time 0, signed with the initial signing key."""
         lifetime_ns = self._config.lifetime if lifetime_ns is None else lifetime_ns
-        return self.granted(subject, Grant.of(resources, permissions, 0, lifetime_ns), cell)
+        return self.grant(subject, Grant.of(resources, permissions, 0, lifetime_ns), cell)
 
-    def granted(self, subject: str, grant: Grant, cell: str = CELL) -> Capability:
+    def grant(self, subject: str, grant: Grant, cell: str = CELL) -> Capability:
         """Issue a capability with an arbitrary ``grant``, signed with the authority's initial signing key."""
-        return self._signed(self._next_serial(), subject, grant, 0, self.signing, cell)
+        return self._sign(self._allocate_serial(), subject, grant, 0, self.signing, cell)
 
-    def delegated(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
+    def delegate(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
         """Derive a capability for ``subject`` from the parent capability ``above``, signed with the key of ``signer``.
 
         The delegation is not validated. The signature is emitted as a fact, so checkers can distinguish it from a
         forgery.
         """
         key = self.key_of(signer)
-        return self._reported(
-            delegated(above, key, self._next_serial(), subject, self.key_of(subject).public, grant), key
+        return self._emit_signed(
+            delegate(above, key, self._allocate_serial(), subject, self.key_of(subject).public, grant), key
         )
 
-    def _reported(self, capability: Capability, signer: KeyPair) -> Capability:
+    def _emit_signed(self, capability: Capability, signer: KeyPair) -> Capability:
         if self._sim.facts.wants(CapabilitySigned):
             self._sim.emit(CapabilitySigned(str(capability), signer.key_id))
         return capability
 
-    def _next_serial(self) -> str:
+    def _allocate_serial(self) -> str:
         self._serials += 1
         return f"c{self._serials}"
 
-    def renewed(self, subject: str, key: KeyPair, epoch: int, now_ns: int) -> Capability:
+    def renew(self, subject: str, key: KeyPair, epoch: int, now_ns: int) -> Capability:
         """A new capability with the subject's initial rights (none if it had none), signed with ``key``."""
         resources, permissions = self._policies.get(subject, ((), ()))
         grant = Grant.of(resources, permissions, now_ns, now_ns + self._config.lifetime)
-        return self._signed(f"{subject}@{now_ns}", subject, grant, epoch, key)
+        return self._sign(f"{subject}@{now_ns}", subject, grant, epoch, key)
 
-    def _signed(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
+    def _sign(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
         reported = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
-        return self._reported(Capability(*reported, self.signatures.made(key, Capability(*reported, b"").body)), key)
+        return self._emit_signed(Capability(*reported, self.signatures.sign(key, Capability(*reported, b"").body)), key)
 
     # Initial credentials
 
@@ -208,9 +208,9 @@ class CredentialIssuer:
         if credential is None:
             self._policies[subject] = (resources, permissions)
             grant = _initial_grant(resources, permissions, self._config.lifetime)
-            make = partial(self._held_at_first, self._next_serial(), subject, grant)
+            make = partial(self._issue_initial, self._allocate_serial(), subject, grant)
             credential = self._credentials[subject] = Credential(subject, grant.expires_ns, make)
         return credential
 
-    def _held_at_first(self, serial: str, subject: str, grant: Grant) -> tuple[KeyPair, tuple[Capability, ...]]:
-        return self.key_of(subject), (self._signed(serial, subject, grant, 0, self.signing),)
+    def _issue_initial(self, serial: str, subject: str, grant: Grant) -> tuple[KeyPair, tuple[Capability, ...]]:
+        return self.key_of(subject), (self._sign(serial, subject, grant, 0, self.signing),)

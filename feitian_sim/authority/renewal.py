@@ -88,9 +88,9 @@ class Renewal:
             return
         share = sim.stream("zhongkui.renewal", self._credential.subject).at(0)
         due_ns = latest_ns - int(early_ns * share)
-        self._endpoint.owner.timer(max(0, due_ns - sim.now), self._due)
+        self._endpoint.owner.timer(max(0, due_ns - sim.now), self._on_due)
 
-    def _due(self) -> None:
+    def _on_due(self) -> None:
         if self._endpoint.is_retired:
             return
         if self._credential.renewals != self._seen:
@@ -100,9 +100,11 @@ class Renewal:
         if self._caller is None:
             stream = self._all.sim.stream("zhongkui.renewal", self._endpoint.identity, "retry")
             self._caller = ServiceCaller(self._endpoint, self._all.resolver(self._endpoint.machine), stream)
-        self._caller.call(AUTHORITY, Renew(), self._all.deadline_ns, self._renewed, self._not_renewed, repeatable=True)
+        self._caller.call(
+            AUTHORITY, Renew(), self._all.deadline_ns, self._on_renewed, self._on_renewal_failed, repeatable=True
+        )
 
-    def _renewed(self, reply: Renewed) -> None:
+    def _on_renewed(self, reply: Renewed) -> None:
         self._store(reply)
         self._take()
 
@@ -117,9 +119,9 @@ class Renewal:
         self._endpoint.renew(self._credential)
         self.arm()
 
-    def _not_renewed(self, _: CallError) -> None:
+    def _on_renewal_failed(self, _: CallError) -> None:
         if self._all.sim.now > self._credential.expires_ns:
-            # These calls end within the pause, after which ``_due`` takes what they have stored.
+            # These calls end within the pause, after which ``_on_due`` takes what they have stored.
             for address in self._all.authorities():
                 self._endpoint.call(address, Renew(has_expired=True), self._all.deadline_ns, self._store, noop)
-        self._endpoint.owner.call_later(self._all.pause_ns, self._due)
+        self._endpoint.owner.call_later(self._all.pause_ns, self._on_due)

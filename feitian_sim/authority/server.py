@@ -76,7 +76,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self.serve(Rotate, self._rotate, NEEDS[Rotate], once=True)
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Load the state from Nuwa after winning the election, then start serving."""
         self._is_changing = False
         self._file = VersionedFile(self.client, STATE_PATH, version=0)
@@ -120,12 +120,12 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             return
         epoch = state.revocations.min_epoch(subject)
         key = self._issuing.signing_key(len(state.keyring.keys) - 1)
-        capability = self._issuing.renewed(subject, key, epoch, self._sim.now)
+        capability = self._issuing.renew(subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
         # A standby gets a new key no later than a capability signed with it. If this server died before its push arrived,
         # Nuwa would otherwise reject every standby, and the key could be read only from Nuwa.
         is_standby = call.machine is not self.machine and call.machine in self._peers
-        reply = Renewed((capability,), _updates(state) if is_standby and state.keyring.version else None)
+        reply = Renewed((capability,), _build_updates(state) if is_standby and state.keyring.version else None)
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, reply)
 
     def _request_updates(self, call: IncomingCall) -> None:
@@ -136,17 +136,17 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         rejects this server's read if it lacks the key of its capability, so what this machine knows is tried first.
         """
         if self.term is not None:
-            call.reply(_updates(self.term))
+            call.reply(_build_updates(self.term))
             return
         trust = self._authorizer.trust(self.machine.name)
         local = AuthorityState(trust.keyring, trust.revocations)
         if call.message.newer_than is not None and local.version > call.message.newer_than:
-            call.reply(_updates(local))
+            call.reply(_build_updates(local))
             return
 
         def read(answer: Answer) -> None:
             if answer.ok:
-                call.reply(_updates(from_bytes(answer.value)))
+                call.reply(_build_updates(from_bytes(answer.value)))
             else:
                 call.fail(NOT_SERVING)
 
@@ -154,7 +154,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
 
     def _rotate(self, state: AuthorityState, call: IncomingCall) -> None:
         key = self._issuing.signing_key(len(state.keyring.keys))
-        after = state.rotated(key.key_id, key.public, self._sim.now, self._config.overlap)
+        after = state.with_new_key(key.key_id, key.public, self._sim.now, self._config.overlap)
         if self._sim.facts.wants(KeyProposed):
             before = state.keyring.present.key_id
             self._sim.emit(KeyProposed(key.key_id, before, after.version, self._config.overlap))
@@ -165,7 +165,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if bool(requested.subject) is bool(requested.serial) or (requested.bar and not requested.subject):
             call.fail("revoke names either a subject or a serial, and only a subject can be barred")
             return
-        after = state.revoked(requested.subject, requested.serial, requested.bar)
+        after = state.with_revocation(requested.subject, requested.serial, requested.bar)
         self._change(call, after, Revoked(requested.subject, requested.serial))
 
     def _change(self, call: IncomingCall, after: AuthorityState, fact: KeyRotated | Revoked) -> None:
@@ -180,7 +180,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             if self._sim.facts.wants(ChangeProposed):
                 self._sim.emit(ChangeProposed(after.version, requested_ns, is_kept, *what))
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             # If it was deposed meanwhile, the next authority reads the change and publishes it.
             serves = self.term is before
             if serves:
@@ -199,7 +199,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             call.reply(Done(after.version))
 
         notify(is_kept=False)
-        self._file.write(to_bytes(after), written)
+        self._file.write(to_bytes(after), on_written)
 
     # Key and revocation updates
 
@@ -211,7 +211,10 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             send_until_answered(
                 self.process.owner,
                 partial(
-                    self.process.endpoint.call, f"tcp://{machine.name}:{UPDATES_PORT}", _updates(state), _PUSH_DEADLINE_NS
+                    self.process.endpoint.call,
+                    f"tcp://{machine.name}:{UPDATES_PORT}",
+                    _build_updates(state),
+                    _PUSH_DEADLINE_NS,
                 ),
                 SECOND,
                 is_needed=lambda: self.term is state,
@@ -219,5 +222,5 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             )
 
 
-def _updates(state: AuthorityState) -> KeyUpdates:
+def _build_updates(state: AuthorityState) -> KeyUpdates:
     return KeyUpdates(state.version, state.keyring, state.revocations)

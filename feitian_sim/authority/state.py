@@ -21,19 +21,19 @@ class AuthorityState:
         """Version of the state: it grows with each change that machines must receive."""
         return self.keyring.version + self.revocations.version
 
-    def revoked(self, subject: str, serial: str, bar: bool) -> AuthorityState:
+    def with_revocation(self, subject: str, serial: str, bar: bool) -> AuthorityState:
         """The state after revoking all capabilities of a subject, or a single one."""
         revocations = self.revocations
         if subject:
-            revocations = revocations.raised(subject)
+            revocations = revocations.with_next_epoch(subject)
         if serial:
             revocations = revocations.without(serial)
         barred = (*self.barred, subject) if bar and subject not in self.barred else self.barred
         return replace(self, revocations=revocations, barred=barred)
 
-    def rotated(self, key_id: str, public: bytes, now_ns: int, overlap_ns: int) -> AuthorityState:
+    def with_new_key(self, key_id: str, public: bytes, now_ns: int, overlap_ns: int) -> AuthorityState:
         """The state after a key rotation."""
-        return replace(self, keyring=self.keyring.rotated(key_id, public, now_ns, overlap_ns))
+        return replace(self, keyring=self.keyring.with_new_key(key_id, public, now_ns, overlap_ns))
 
 
 def to_bytes(state: AuthorityState) -> bytes:

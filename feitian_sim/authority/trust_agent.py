@@ -51,7 +51,7 @@ class KeyUpdateAgent:
         self._resolver = resolver
         self._known = 0
         self.process = ServerProcess(kuafu, issuing, machine, UPDATES_ROLE, UPDATES_PORT)
-        self.process.serve(KeyUpdates, self._reported, NEEDS[KeyUpdates])
+        self.process.serve(KeyUpdates, self._on_updates_pushed, NEEDS[KeyUpdates])
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
 
@@ -60,7 +60,7 @@ class KeyUpdateAgent:
         self._checked_ns = -_CHECK_EVERY_NS
         self._authorizer.on_unknown_key[self._machine.name] = self._refresh
         if self._sim.now:
-            send_until_answered(self.process.owner, self._request, _AGAIN_NS, self._received)
+            send_until_answered(self.process.owner, self._request, _AGAIN_NS, self._apply_updates)
 
     def _refresh(self) -> None:
         """Query the authority after a server was shown an unknown key: this machine may have missed a rotation."""
@@ -68,11 +68,13 @@ class KeyUpdateAgent:
             self._checked_ns = self._sim.now
             # Deferred, since that server is in the middle of rejecting the key. A failed call is retried at the next
             # unknown key.
-            self.process.owner.call_later(0, self._request, self._received, self._query_each, _BY_NAME_NS)
+            self.process.owner.call_later(0, self._request, self._apply_updates, self._query_each, _BY_NAME_NS)
 
     def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
-            self.process.endpoint.call(address, GetKeyUpdates(self._known), _DEADLINE_NS, self._received, lambda _: None)
+            self.process.endpoint.call(
+                address, GetKeyUpdates(self._known), _DEADLINE_NS, self._apply_updates, lambda _: None
+            )
 
     def _request(self, on_reply: OnReply, on_error: OnError, deadline_ns: int = _DEADLINE_NS) -> None:
         if self._caller is None:
@@ -80,11 +82,11 @@ class KeyUpdateAgent:
             self._caller = ServiceCaller(self.process.endpoint, self._resolver(self._machine), stream)
         self._caller.call(AUTHORITY, GetKeyUpdates(), deadline_ns, on_reply, on_error, repeatable=True)
 
-    def _reported(self, call: IncomingCall) -> None:
-        self._received(call.message)
+    def _on_updates_pushed(self, call: IncomingCall) -> None:
+        self._apply_updates(call.message)
         call.reply(Done(self._known))
 
-    def _received(self, updates: KeyUpdates) -> None:
+    def _apply_updates(self, updates: KeyUpdates) -> None:
         if updates.version > self._known:
             self._known = updates.version
             self._authorizer.learn(self._machine.name, updates.keyring, updates.revocations)

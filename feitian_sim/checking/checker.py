@@ -36,12 +36,12 @@ class Checker:
                 facts.subscribe(kind, subscribe)
 
     @contextmanager
-    def watching(self, now: Callable[[], int]) -> Iterator[None]:
+    def guard_determinism(self, now: Callable[[], int]) -> Iterator[None]:
         """Forbid use of the host's clock and randomness inside the block (:mod:`.determinism_guard`)."""
         with ExitStack() as guards:
             for invariant in self.invariants:
                 if isinstance(invariant, DeterminismGuard):
-                    guards.enter_context(invariant.watching(now))
+                    guards.enter_context(invariant.watch(now))
             yield
 
     def finish(self, now_ns: int) -> None:
@@ -64,7 +64,7 @@ class Checker:
             if invariant.evaluated or self._must_evaluate(invariant)
         }
 
-    def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
+    def count_evaluations(self, fault_kinds: Collection[str]) -> dict[str, int]:
         """Return :attr:`evaluated` without the unevaluated invariants that need a fault not in ``fault_kinds``."""
         idle = [
             invariant.id

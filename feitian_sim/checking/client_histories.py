@@ -32,21 +32,21 @@ class Linearizable(Invariant, ABC):
         self._listings: dict[tuple[str, int], dict[str, Operation]] = {}
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service != self.service:
             return
         if fact.op in self.listings:
             reads = self._listings[fact.client, fact.number] = {}
             for name in fact.argument.split():
-                key, argument = self.located(fact.load, name)
+                key, argument = self.locate(fact.load, name)
                 reads[name] = self.history.invoke(fact.client, key, "get", argument, now_ns)
         op = self.operations.get(fact.op)
         if op is not None:
-            key, argument = self.requested(fact, op)
+            key, argument = self.parse_request(fact, op)
             self._open[fact.client, fact.number] = self.history.invoke(fact.client, key, op, argument, now_ns)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: protocols.Returned) -> None:
         for name, read in self._listings.pop((fact.client, fact.number), {}).items():
             if fact.outcome == "ok":
                 # A key that is listed twice gets a value that no client wrote.
@@ -58,22 +58,22 @@ class Linearizable(Invariant, ABC):
         if operation is None:
             return
         if fact.outcome == "ok":
-            self.history.ok(operation, self.answered(operation.op, fact.result), now_ns)
+            self.history.ok(operation, self.parse_result(operation.op, fact.result), now_ns)
         elif fact.outcome == "fail":
             self.history.fail(operation, now_ns)
         else:
             self.history.unknown(operation)
 
-    def located(self, load: str, name: str) -> tuple[str, Any]:
+    def locate(self, load: str, name: str) -> tuple[str, Any]:
         """Return the history key of a load's key ``name``, and the argument of a ``get`` of it."""
         return f"{load}/{name}", name
 
     @abstractmethod
-    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def parse_request(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return the key that the operation acts on, and the operation's argument."""
 
     @abstractmethod
-    def answered(self, op: str, text: str) -> Any:
+    def parse_result(self, op: str, text: str) -> Any:
         """Parse the result of an operation from its text form."""
 
     def at_end(self, now_ns: int) -> None:

@@ -166,11 +166,11 @@ class CheckConfig(StrictModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _given_converge_is_kept(cls, data: Any) -> Any:
+    def _keep_given_converge(cls, data: Any) -> Any:
         return {"extend_converge": False, **data} if isinstance(data, dict) and "converge" in data else data
 
     @model_validator(mode="after")
-    def _knobs_have_values(self) -> CheckConfig:
+    def _check_knobs(self) -> CheckConfig:
         for key, values in (self.knobs or {}).items():
             if not values:
                 raise ValueError(f"the knob {key} has no values")

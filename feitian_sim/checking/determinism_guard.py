@@ -55,13 +55,13 @@ class DeterminismGuard(Invariant):
     claim = "simulated code reads time and random numbers only through the simulation"
 
     @contextmanager
-    def watching(self, now: Callable[[], int]) -> Iterator[None]:
+    def watch(self, now: Callable[[], int]) -> Iterator[None]:
         """Make host clock and random functions fail inside the block; ``now()`` returns the simulated time."""
         if not self.is_evaluating:
             yield
             return
         self.evaluated += 1
-        places = _places()
+        places = _find_bindings()
         guards = {door: self._guard(door, itself, now) for _, _, door, itself in places}
         for holder, name, door, _ in places:
             setattr(holder, name, guards[door])
@@ -74,7 +74,7 @@ class DeterminismGuard(Invariant):
     def _guard(self, door: str, itself: Callable[..., Any], now: Callable[[], int]) -> Callable[..., Any]:
         watched = get_ident()
 
-        def guarded(*args: Any, **named: Any) -> Any:
+        def check_and_call(*args: Any, **named: Any) -> Any:
             if get_ident() != watched:
                 # Another thread of the host, such as one that draws the status line.
                 return itself(*args, **named)
@@ -84,7 +84,7 @@ class DeterminismGuard(Invariant):
             where = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno} in {caller.f_code.co_name}"
             return self.violate(now(), f"{door} was called at {where}")
 
-        return guarded
+        return check_and_call
 
 
 def _is_library(module: str, file: str) -> bool:
@@ -95,7 +95,7 @@ def _is_library(module: str, file: str) -> bool:
 
 
 @lru_cache(maxsize=1)
-def _places() -> tuple[tuple[Any, str, str, Any], ...]:
+def _find_bindings() -> tuple[tuple[Any, str, str, Any], ...]:
     """Find every name bound to a host clock or random function, in its own module or in simulator modules."""
     found: list[tuple[Any, str, str, Any]] = []
     # Compared by identity, not by hash: no two of them are the same object.

@@ -142,11 +142,11 @@ class History:
                 joined.join(parts[0].key, part.key)
         keys: dict[str, list[str]] = {}
         for key in joined.above:
-            keys.setdefault(joined.root(key), []).append(key)
+            keys.setdefault(joined.find_root(key), []).append(key)
         operations: dict[str, list[Operation]] = {root: [] for root in keys}
         for operation in self.operations:
             if operation.parts:  # a multi without parts is left out
-                operations[joined.root(operation.parts[0].key)].append(operation)
+                operations[joined.find_root(operation.parts[0].key)].append(operation)
         return [Group(tuple(keys[root]), tuple(operations[root])) for root in keys]
 
 
@@ -158,7 +158,7 @@ class _Joined:
     def __init__(self) -> None:
         self.above: dict[str, str] = {}
 
-    def root(self, key: str) -> str:
+    def find_root(self, key: str) -> str:
         above = self.above
         above.setdefault(key, key)
         while above[key] != key:
@@ -166,5 +166,5 @@ class _Joined:
         return key
 
     def join(self, key: str, other: str) -> None:
-        root, joining = self.root(key), self.root(other)
+        root, joining = self.find_root(key), self.find_root(other)
         self.above[joining] = root

@@ -47,7 +47,7 @@ class Transaction(NamedTuple):
     start_ns: int = 0
     end_ns: int = 0
 
-    def appended(self, key: str, before: int | None = None) -> tuple[str, ...]:
+    def list_appends(self, key: str, before: int | None = None) -> tuple[str, ...]:
         """Return the values that it appends to ``key``, in all steps or in the first ``before`` steps."""
         return tuple([step.value for step in self.steps[:before] if step.key == key and isinstance(step.value, str)])
 
@@ -80,9 +80,9 @@ def find_anomaly(history: Sequence[Transaction]) -> Anomaly | None:
                 return Anomaly(anomaly.name, f"{reader.name} read {list(values)} from {key}: {anomaly.text}")
             if orders[key][: len(shorter)] != shorter:
                 return Anomaly("incompatible-order", f"{key} was read as {list(shorter)} and as {list(orders[key])}")
-            reads.append((reader.name, key, values[: len(values) - len(reader.appended(key, place))]))
-    edges = [edge for edge in _dependencies(writers, orders, reads) if edge[0] != edge[1]]
-    return _cycle(edges, "") or _cycle([*edges, *_real_time(history)], "-realtime")
+            reads.append((reader.name, key, values[: len(values) - len(reader.list_appends(key, place))]))
+    edges = [edge for edge in _find_dependencies(writers, orders, reads) if edge[0] != edge[1]]
+    return _find_cycle(edges, "") or _find_cycle([*edges, *_find_real_time_edges(history)], "-realtime")
 
 
 def _read_anomalies(reader: Transaction, place: int, values: tuple[str, ...], writers: _Writers) -> Iterator[Anomaly]:
@@ -95,15 +95,15 @@ def _read_anomalies(reader: Transaction, place: int, values: tuple[str, ...], wr
             yield Anomaly("G1a", f"{writers[key, value].name}, which appended {value}, was aborted")
     if len(set(values)) < len(values):
         yield Anomaly("duplicate", "a value was appended twice")
-    own = reader.appended(key, place)
+    own = reader.list_appends(key, place)
     others = tuple([value for value in values if writers[key, value] is not reader])
     if values != others + own:
         yield Anomaly("internal", f"the list must end with its own appends so far, {list(own)}")
-    if others and (writer := writers[key, others[-1]]).appended(key)[-1] != others[-1]:
+    if others and (writer := writers[key, others[-1]]).list_appends(key)[-1] != others[-1]:
         yield Anomaly("G1b", f"{others[-1]} is not the last append of {writer.name}")
 
 
-def _dependencies(
+def _find_dependencies(
     writers: _Writers, orders: dict[str, tuple[str, ...]], reads: Sequence[tuple[str, str, tuple[str, ...]]]
 ) -> Iterator[_Edge]:
     """Yield the edges of Adya's direct serialization graph."""
@@ -127,7 +127,7 @@ def _dependencies(
         yield from ((reader, later, "rw", key) for later in next_writers(key, len(values)))
 
 
-def _real_time(history: Sequence[Transaction]) -> Iterator[_Edge]:
+def _find_real_time_edges(history: Sequence[Transaction]) -> Iterator[_Edge]:
     """Yield a path from each commit to all transactions that start later, through a chain of instants."""
     for transaction in history:
         yield f"{transaction.start_ns} ns", transaction.name, "rt", ""
@@ -137,11 +137,11 @@ def _real_time(history: Sequence[Transaction]) -> Iterator[_Edge]:
     yield from ((f"{before} ns", f"{after} ns", "rt", "") for before, after in pairwise(instants))
 
 
-def _cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
+def _find_cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
     """Return a cycle of the most basic class, or None."""
     import networkx as nx  # Slow to import, and most runs have no such history.
 
-    whole = _graph(edges, "rt ww wr rw")
+    whole = _build_graph(edges, "rt ww wr rw")
     if nx.is_directed_acyclic_graph(whole):
         return None
     component = {node: number for number, nodes in enumerate(nx.strongly_connected_components(whole)) for node in nodes}
@@ -152,7 +152,7 @@ def _cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
         ("G-single", "rw", "rt ww wr"),
         ("G2-item", "rw", "rt ww wr rw"),
     ):
-        graph = _graph(edges, kinds)
+        graph = _build_graph(edges, kinds)
         for source, target, kind, key in edges:
             if kind == closing and nx.has_path(graph, target, source):
                 path = pairwise(nx.shortest_path(graph, target, source))
@@ -162,7 +162,7 @@ def _cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
     raise AssertionError("real time alone has no cycle")
 
 
-def _graph(edges: Sequence[_Edge], kinds: str) -> nx.DiGraph[str]:
+def _build_graph(edges: Sequence[_Edge], kinds: str) -> nx.DiGraph[str]:
     """Return the graph of the edges of these space-separated kinds, with the nodes of all edges."""
     import networkx as nx
 

@@ -80,13 +80,13 @@ class Verdict:
 def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUDGET_STEPS) -> Verdict:
     """Check the operations on one object against its model."""
     if isinstance(model, Register):
-        found = _by_zones(operations, model, budget_steps)
+        found = _check_by_zones(operations, model, budget_steps)
         if found is not None:
             return found
-    return _evaluate([_entry(operation, model) for operation in operations], model, budget_steps)
+    return _evaluate([_make_entry(operation, model) for operation in operations], model, budget_steps)
 
 
-def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
+def _check_by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
     """Check a register's history with the Gibbons-Korach zone algorithm; return None if it does not apply.
 
     The search is used only to find the longest valid order.
@@ -97,7 +97,7 @@ def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: in
         return None
     failed = first_failure(spans, initial)
     if failed is None:
-        found = _evaluate([_entry(operation, model) for operation in operations], model, budget_steps)
+        found = _evaluate([_make_entry(operation, model) for operation in operations], model, budget_steps)
         return replace(found, verdict="legal", failed=None)
     assert failed.returned_ns is not None
     originals: dict[Operation, Operation] = {}
@@ -107,11 +107,11 @@ def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: in
             if operation.returned_ns is not None and operation.returned_ns >= failed.returned_ns:
                 seen = replace(operation, result=UNKNOWN, returned_ns=None, outcome="unknown")
             originals[seen] = operation
-    longest = _evaluate([_entry(operation, model) for operation in originals], model, budget_steps)
+    longest = _evaluate([_make_entry(operation, model) for operation in originals], model, budget_steps)
     return Verdict("illegal", tuple(originals[operation] for operation in longest.order), failed, longest.steps)
 
 
-def _entry(operation: Operation, model: Model) -> _Entry:
+def _make_entry(operation: Operation, model: Model) -> _Entry:
     observes = model.observes(operation.op, operation.result)
     return _Entry(operation, operation.op, operation.argument, operation.result, observes)
 
@@ -128,12 +128,14 @@ def _check_group(group: Group, model_of_key: Callable[[str], Deterministic], bud
     if all(operation.op != MULTI for operation in group.operations):
         found = check(group.operations, models[group.keys[0]], budget_steps)
     else:
-        entries = [_shared_entry(operation, models) for operation in group.operations if operation.outcome != "fail"]
+        entries = [
+            _make_multi_key_entry(operation, models) for operation in group.operations if operation.outcome != "fail"
+        ]
         found = _evaluate(entries, Together(group.keys, models.__getitem__), budget_steps)
     return replace(found, name=group.name)
 
 
-def _shared_entry(operation: Operation, models: dict[str, Deterministic]) -> _Entry:
+def _make_multi_key_entry(operation: Operation, models: dict[str, Deterministic]) -> _Entry:
     """Convert an operation to a search entry in multi-key form."""
     parts, result = operation.parts, operation.result
     observes = all(models[part.key].observes(part.op, result) for part in parts)
@@ -189,8 +191,8 @@ class _Search:
         self.returned_ns = [entry.operation.returned_ns or 0 for entry in known]
         self.maybe_called_ns = [entry.operation.called_ns for entry in maybe]
         #: For each known, then each unknown operation: own earlier operations that must precede it.
-        self.before = _own_before(known, maybe)
-        self.same = _same_before(maybe, self.before[len(known) :])
+        self.before = _find_own_predecessors(known, maybe)
+        self.same = _find_equal_predecessors(maybe, self.before[len(known) :])
         #: By the ordered known operations and the state: the sets of unknown operations with which it was reached.
         self.seen: dict[tuple[int, int, State], list[int]] = {}
         self.steps, self.budget_steps = 0, budget_steps
@@ -208,7 +210,7 @@ class _Search:
                 continue
             node, writes, due = self._observe(node)
             if due is None:
-                return Verdict("legal", _operations(node.order), None, self.steps)
+                return Verdict("legal", _list_operations(node.order), None, self.steps)
             ordered, assumed = node.first + node.mask.bit_count(), node.happened.bit_count()
             if (reached := (self.returned_ns[due], due, ordered + assumed)) > furthest:
                 furthest, longest = reached, node.order
@@ -216,11 +218,11 @@ class _Search:
                 break
             if self._is_fresh(node):
                 cost = _PENALTY * assumed - ordered
-                heappush(pending, (cost, next(serial), self._after_known(node, writes)))
+                heappush(pending, (cost, next(serial), self._expand_known(node, writes)))
                 if self.maybe:
-                    heappush(pending, (cost + _PENALTY, next(serial), self._after_unknown(node, self.returned_ns[due])))
+                    heappush(pending, (cost + _PENALTY, next(serial), self._expand_unknown(node, self.returned_ns[due])))
         failed = self.known[furthest[1]].operation
-        return Verdict("unknown" if pending else "illegal", _operations(longest), failed, self.steps)
+        return Verdict("unknown" if pending else "illegal", _list_operations(longest), failed, self.steps)
 
     def _is_fresh(self, node: _Node) -> bool:
         """Whether this search state is new: not yet reached with these unknown-outcome operations or a subset."""
@@ -263,7 +265,7 @@ class _Search:
         ones = (~mask & mask + 1).bit_length() - 1
         return _Node(first + ones, mask >> ones, happened, state, order), writes, due
 
-    def _after_known(self, node: _Node, writes: list[int]) -> Iterator[_Node]:
+    def _expand_known(self, node: _Node, writes: list[int]) -> Iterator[_Node]:
         """The successors of ``node`` by each legal one of the known operations ``writes``."""
         first, mask, happened, state, order = node
         for place in writes:
@@ -273,7 +275,7 @@ class _Search:
             if legal:
                 yield _Node(first, mask | 1 << place - first, happened, after, _Order(entry.operation, order))
 
-    def _after_unknown(self, node: _Node, until_ns: int) -> Iterator[_Node]:
+    def _expand_unknown(self, node: _Node, until_ns: int) -> Iterator[_Node]:
         """The successors of ``node`` by each unknown operation that was called by ``until_ns`` and changes the state."""
         first, mask, happened, state, order = node
         for number in range(bisect_right(self.maybe_called_ns, until_ns)):
@@ -293,7 +295,7 @@ def _all_ordered(places: tuple[int, ...], first: int, mask: int) -> bool:
     return not places or all(place < first or mask >> place - first & 1 for place in places)
 
 
-def _operations(order: _Order | None) -> tuple[Operation, ...]:
+def _list_operations(order: _Order | None) -> tuple[Operation, ...]:
     operations = []
     while order is not None:
         operations.append(order.last)
@@ -301,7 +303,7 @@ def _operations(order: _Order | None) -> tuple[Operation, ...]:
     return tuple(reversed(operations))
 
 
-def _own_before(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...]]:
+def _find_own_predecessors(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...]]:
     """For each operation, list the same client's earlier operations that returned just as it was called."""
     returned: dict[tuple[str, int | None], list[int]] = {}
     for place, entry in enumerate(known):
@@ -314,7 +316,7 @@ def _own_before(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...
     return before
 
 
-def _same_before(maybe: list[_Entry], before: list[tuple[int, ...]]) -> list[int]:
+def _find_equal_predecessors(maybe: list[_Entry], before: list[tuple[int, ...]]) -> list[int]:
     """For each unknown-outcome operation, return the index of the previous equal operation, or -1."""
     same: list[int] = []
     for number, entry in enumerate(maybe):

@@ -50,22 +50,22 @@ class Recoverable(KnowsMembers):
         return all(self.is_quorum(group, self.members_for(group), voters, phase=phase) for phase in (1, 2))
 
     @on("replog.members")
-    def _bootstrapped(self, now_ns: int, fact: protocols.GroupBootstrapped) -> None:
+    def _on_group_bootstrapped(self, now_ns: int, fact: protocols.GroupBootstrapped) -> None:
         self.evaluated += 1
-        super()._bootstrapped(now_ns, fact)
+        super()._on_group_bootstrapped(now_ns, fact)
 
     @on("replog.member_blank")
-    def _lost(self, now_ns: int, fact: protocols.MemberBlank) -> None:
+    def _on_member_blank(self, now_ns: int, fact: protocols.MemberBlank) -> None:
         self._blank.setdefault(fact.group, {})[fact.member] = fact.machine
 
     @on("hardware.disk_failed")
-    def _failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
+    def _on_disk_failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
         self._harmed.add(fact.disk.rpartition("/")[0])
 
     @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
+    def _on_disk_damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
         if fact.damage == "wiped" or fact.what.endswith((".log", ".snapshots")):
-            self._failed(now_ns, fact)
+            self._on_disk_failed(now_ns, fact)
 
     def at_end(self, now_ns: int) -> None:
         """Count a run in which liveness was not required. Run-wide by design: every system needs these groups."""
@@ -121,12 +121,12 @@ class AnsweredAgain(BoundedLiveness):
         self._is_served = False
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service == self.service:
             self._open[fact.client, fact.number] = (now_ns, fact)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: protocols.Returned) -> None:
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None:
             return

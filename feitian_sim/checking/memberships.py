@@ -21,11 +21,11 @@ class KnowsMembers(Invariant):
         self._quorums: dict[tuple[str, frozenset[int], int], list[frozenset[int]]] = {}
 
     @on("replog.quorums")
-    def _declared(self, now_ns: int, fact: protocols.QuorumsDeclared) -> None:
-        members = _numbers(fact.members)
+    def _on_quorums_declared(self, now_ns: int, fact: protocols.QuorumsDeclared) -> None:
+        members = _parse_numbers(fact.members)
         self.machines.setdefault(fact.group, {}).update(zip(sorted(members), fact.machines.split(), strict=True))
         for phase, quorums in enumerate((fact.phase1, fact.phase2), 1):
-            self._quorums[fact.group, members, phase] = [_numbers(quorum) for quorum in quorums.split()]
+            self._quorums[fact.group, members, phase] = [_parse_numbers(quorum) for quorum in quorums.split()]
 
     def is_quorum(self, group: str, members: frozenset[int], voters: Iterable[int], *, phase: int) -> bool:
         """Return whether ``voters`` include a quorum of ``members``: a declared one, or else a majority."""
@@ -33,11 +33,11 @@ class KnowsMembers(Invariant):
         return 2 * len(present) > len(members) if declared is None else any(quorum <= present for quorum in declared)
 
     @on("replog.members")
-    def _bootstrapped(self, now_ns: int, fact: protocols.GroupBootstrapped) -> None:
+    def _on_group_bootstrapped(self, now_ns: int, fact: protocols.GroupBootstrapped) -> None:
         self.memberships.setdefault(fact.group, {0: frozenset(range(fact.count))})
 
     @on("replog.members_changed")
-    def _changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
+    def _on_members_changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
         self.memberships[fact.group].setdefault(fact.slot, members_in(fact))
 
     def members_for(self, group: str, slot: float = float("inf")) -> frozenset[int]:
@@ -48,8 +48,8 @@ class KnowsMembers(Invariant):
 
 def members_in(fact: protocols.MembersChanged) -> frozenset[int]:
     """Parse the set of member ids from a ``replog.members_changed`` fact."""
-    return _numbers(fact.members)
+    return _parse_numbers(fact.members)
 
 
-def _numbers(text: str) -> frozenset[int]:
+def _parse_numbers(text: str) -> frozenset[int]:
     return frozenset(map(int, text.split(",")))

@@ -270,9 +270,9 @@ class Probes:
             of_kinds.setdefault(kind, []).append((name, predicate))
         self._counts.pop("", None)
         for kind, probes in of_kinds.items():
-            facts.subscribe(kind, self._counting(probes))
+            facts.subscribe(kind, self._make_counter(probes))
 
-    def _counting(self, probes: Sequence[tuple[str, Predicate]]) -> Callable[[int, Any], None]:
+    def _make_counter(self, probes: Sequence[tuple[str, Predicate]]) -> Callable[[int, Any], None]:
         counts = self._counts
 
         def count(_: int, fact: Any) -> None:

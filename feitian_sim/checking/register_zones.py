@@ -49,7 +49,7 @@ def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] |
     written = [operation.argument for operation in taking if operation.op == "write"]
     if len({*written, initial}) <= len(written):
         return None
-    ranks = _ranks(taking)
+    ranks = _rank_events(taking)
     if ranks is None:
         return None
     called, returned = ranks
@@ -65,7 +65,7 @@ def spans_of(operations: Iterable[Operation], initial: Hashable) -> list[Span] |
     ]
 
 
-def _ranks(operations: Iterable[Operation]) -> tuple[dict[Operation, int], dict[Operation, int]] | None:
+def _rank_events(operations: Iterable[Operation]) -> tuple[dict[Operation, int], dict[Operation, int]] | None:
     events: list[_Event] = [(operation.called_ns, 0, operation) for operation in operations]
     events += [(operation.returned_ns, 1, operation) for operation in operations if operation.returned_ns is not None]
     events.sort(key=lambda event: (event[0], event[1], event[2].number))
@@ -91,21 +91,21 @@ def _follow(event: _Event, other: _Event) -> bool:
 
 def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:
     """The operation after whose return the history is no longer linearizable; None if it always is."""
-    if _explained(spans, initial, _NEVER):
+    if _is_linearizable(spans, initial, _NEVER):
         return None
     # Every prefix of a linearizable history is linearizable, so the first bad one is found by binary search.
     ends = sorted((span for span in spans if span.returned < _NEVER), key=lambda span: span.returned)
     good, bad = -1, len(ends) - 1
     while bad - good > 1:
         middle = (good + bad) // 2
-        if _explained(spans, initial, ends[middle].returned):
+        if _is_linearizable(spans, initial, ends[middle].returned):
             good = middle
         else:
             bad = middle
     return ends[bad].operation
 
 
-def _explained(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
+def _is_linearizable(spans: Sequence[Span], initial: Hashable, until: int) -> bool:
     """Whether the history up to event index ``until`` is linearizable; pending calls count as unknown."""
     #: By value: the call of its write and its return. The initial value was written before all.
     written: dict[Hashable, tuple[int, int]] = {initial: (-2, -1)}

@@ -21,7 +21,7 @@ class TimeNeverGoesBack(Invariant):
         self._last_ns = 0
 
     @on("history.invoked", "history.returned", "nuwa.applied", "pangu.operation")
-    def _next(self, now_ns: int, _: Fact) -> None:
+    def _on_fact(self, now_ns: int, _: Fact) -> None:
         self.evaluated += 1
         if now_ns < self._last_ns:
             self.violate(now_ns, f"a fact of {now_ns} ns came after one of {self._last_ns} ns")
@@ -37,7 +37,7 @@ class TimeAdvances(Invariant):
     claim = "no loop of events runs for ever within one instant"
 
     @on("kernel.time_stalled")
-    def _on_stalled(self, now_ns: int, fact: kernel_simulation.TimeStalled) -> None:
+    def _on_time_stalled(self, now_ns: int, fact: kernel_simulation.TimeStalled) -> None:
         # Enabled even if only other invariants are selected: the run could not reach them.
         self.is_evaluating = True
         self.violate(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")
@@ -61,7 +61,7 @@ class EventsStayInBudget(Invariant):
         self._has_budget = has_budget
 
     @on("kernel.event_budget_exceeded")
-    def _on_exceeded(self, now_ns: int, fact: kernel_simulation.EventBudgetExceeded) -> None:
+    def _on_budget_exceeded(self, now_ns: int, fact: kernel_simulation.EventBudgetExceeded) -> None:
         # Enabled even if only other invariants are selected: the run might not end.
         self.is_evaluating = True
         self.violate(now_ns, f"the run has exceeded its budget of {fact.budget:,} events (check.limits)")
@@ -85,22 +85,22 @@ class NoEffectsAfterCrash(Invariant):
         self._down: dict[str, None] = {}
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
         self.evaluated += 1
         if fact.machine in self._down:
             self.violate(now_ns, f"{fact.role} started on {fact.machine}, which is down")
         self._dead.pop((fact.machine, fact.role), None)
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: protocols.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: protocols.ProcessEnded) -> None:
         self._dead[fact.machine, fact.role] = fact.incarnation
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: protocols.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: protocols.MachineCrashed) -> None:
         self._down[fact.machine] = None
 
     @on("hardware.machine_restarted")
-    def _restarted(self, now_ns: int, fact: protocols.MachineRestarted) -> None:
+    def _on_machine_restarted(self, now_ns: int, fact: protocols.MachineRestarted) -> None:
         self._down.pop(fact.machine, None)
 
     @on("pangu.master_ready")
@@ -110,7 +110,7 @@ class NoEffectsAfterCrash(Invariant):
             self.violate(now_ns, f"a dead master on {fact.machine} started to lead")
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:
+    def _on_replica_extended(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:
         self.evaluated += 1
         if fact.server in self._down or (fact.server, "pangu.chunkserver") in self._dead:
             self.violate(now_ns, f"a dead chunk server on {fact.server} stored version {fact.version} of {fact.chunk}")
@@ -132,19 +132,19 @@ class EverythingEnds(Invariant):
         self._has_pangu = False
 
     @on("faults.started")
-    def _on_injected(self, now_ns: int, fact: Fact) -> None:
+    def _on_fault_started(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("pangu.master_ready")
-    def _led(self, now_ns: int, fact: Fact) -> None:
+    def _on_master_ready(self, now_ns: int, fact: Fact) -> None:
         self._has_pangu = True
 
     @on("history.invoked")
-    def _on_started(self, now_ns: int, fact: protocols.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         self._open[fact.client, fact.number] = self._has_pangu or fact.service != "pangu"
 
     @on("history.returned")
-    def _ended(self, now_ns: int, fact: protocols.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: protocols.Returned) -> None:
         self.evaluated += 1
         was_served = self._open.pop((fact.client, fact.number), None)
         if was_served is None:

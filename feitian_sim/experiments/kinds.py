@@ -14,7 +14,7 @@ from feitian_sim.experiments.studies.run import Run
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.experiments.studies.status import locate_study
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.trust import replaying
 
 #: Where each kind is defined. The report of one study does not import the others.
@@ -30,7 +30,7 @@ KINDS = {
 
 def import_kind(name: str) -> type[StudyKind]:
     """Return the kind of study with one of the names in :data:`KINDS`."""
-    kind: type[StudyKind] = resolved(KINDS[name])
+    kind: type[StudyKind] = resolve_reference(KINDS[name])
     return kind
 
 

@@ -8,7 +8,7 @@ from feitian_sim.experiments.results.usage import AT_THE_LIMIT, BUSY, FULL, Acti
 from feitian_sim.hardware.bottleneck_metrics import metric_id
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.resources import FLOW_CONTROL, ResourceType
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.runtime.load_limits import LOAD_LIMITS, RelatedKeys, Wait
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import resource_types
@@ -36,9 +36,9 @@ def _list_concurrency_keys(run: MeasuredRun) -> Iterator[str]:
     """Yield the keys whose product is the number of open requests of each closed load."""
     for index, load in enumerate(run.scenario.load):
         if load.is_closed:
-            yield dotted(("load", index, load.clients_key))
+            yield format_key_path(("load", index, load.clients_key))
             if load.clients_key != "outstanding" and getattr(load, "outstanding", 1) > 1:
-                yield dotted(("load", index, "outstanding"))
+                yield format_key_path(("load", index, "outstanding"))
 
 
 def _measure_resource(resource: ResourceType, run: MeasuredRun, related: Sequence[RelatedKeys]) -> Usage:

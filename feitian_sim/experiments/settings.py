@@ -18,7 +18,7 @@ from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.kernel.settings.knobs import Cost
 from feitian_sim.kernel.settings.marks import Acts, Basis
 from feitian_sim.kernel.settings.merge import PRESET
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.key_reads import format_field
 from feitian_sim.scenario.source.extends import PRESET_FILE, PRESETS
@@ -184,7 +184,7 @@ class _Place:
         return replace(self, path=(*self.path, part))
 
     def spell_out(self, data: Any) -> _Place:
-        return replace(self, sections=(*self.sections, format_replacement(dotted(self.path), data)))
+        return replace(self, sections=(*self.sections, format_replacement(format_key_path(self.path), data)))
 
 
 def _dump_section(section: BaseModel) -> dict[str, Any]:
@@ -240,13 +240,14 @@ class _Walk:
             return
         if derive := getattr(section, "derive_defaults", None):
             derived = {
-                f"{dotted(place.path)}.{key}": value for key, value in derive(self._loaded.scenario.cluster).items()
+                f"{format_key_path(place.path)}.{key}": value
+                for key, value in derive(self._loaded.scenario.cluster).items()
             }
             place = replace(place, derived={**place.derived, **derived})
         data = section.model_dump(mode="json", by_alias=True)
         for name, info in type(section).model_fields.items():
             inner = place.enter(info.alias or name)
-            key = dotted(inner.path)
+            key = format_key_path(inner.path)
             value = getattr(section, name)
             dumped = data.get(info.alias or name)
             if value is None and key in place.derived:
@@ -274,11 +275,11 @@ class _Walk:
         if not isinstance(self._written.get(place.path), dict):
             self._written[place.path] = {"kind": value} if isinstance(value, str) else value
             place = place.spell_out(self._written[place.path])
-        yield from self.visit(self._loaded.create_policy(dotted(place.path)), place)
+        yield from self.visit(self._loaded.create_policy(format_key_path(place.path)), place)
 
     def _describe(self, section: BaseModel, name: str, place: _Place, value: Any) -> Setting:
         model = type(section)
-        key = dotted(place.path)
+        key = format_key_path(place.path)
         acts = find_acts(model, name)
         if acts is None and isinstance(value, str) and value.endswith("bit/s"):
             acts = Acts.CAPACITY
@@ -307,10 +308,10 @@ class _Walk:
             if (inherited := self._find_inherited(path, value)) is None:
                 return DEFAULT, basis.value
             path = inherited
-        preset = self._preset_keys.get(dotted(path))
+        preset = self._preset_keys.get(format_key_path(path))
         if preset is None or path in self._overridden:
             return STATED, YOURS
-        return PRESET_FILE + preset, read_preset_bases(preset).get(dotted(path), Basis.ASSUMED).value
+        return PRESET_FILE + preset, read_preset_bases(preset).get(format_key_path(path), Basis.ASSUMED).value
 
     def _is_stated(self, path: KeyPath) -> bool:
         return self._written.get(path) is not None

@@ -36,7 +36,7 @@ from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, nearest
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, find_nearest
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 
 
@@ -186,7 +186,7 @@ def packages_are_somewhere(scenario: LintContext) -> Iterator[Problem]:
     for path, load in scenario.items("load"):
         for where, name in _packages(scenario, path, load):
             if isinstance(name, str) and name and name not in fuxi.packages and not name.startswith("/"):
-                near = nearest(name, fuxi.packages)
+                near = find_nearest(name, fuxi.packages)
                 hint = f"; did you mean {near}?" if near else ""
                 message = f"there is no package {name!r}{hint} ({known}; a file of Pangu has a path: /apps/{name})"
                 yield scenario.problem(where, message)

@@ -15,7 +15,7 @@ from feitian_sim.runtime.subsystem import (
     Subsystem,
     every_server,
     one_per_rack,
-    resolved,
+    resolve_reference,
 )
 from feitian_sim.runtime.summary import SummaryRow, if_positive
 
@@ -42,7 +42,7 @@ def _list_virtual_keys(scenario: Any) -> Iterator[str]:
 
 def _build(context: CellContext, config: FuxiConfig, **options: Any) -> object:
     cell = "batched.cell:BatchedFuxi" if config.is_batched else "wiring:FuxiCell"
-    return resolved(f"feitian_sim.fuxi.{cell}")(context, config, **options)
+    return resolve_reference(f"feitian_sim.fuxi.{cell}")(context, config, **options)
 
 
 FUXI = Subsystem(

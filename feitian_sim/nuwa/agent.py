@@ -30,13 +30,13 @@ class Agent:
         self.machine = machine
         self._cell_runs = cell_runs
         self._client_of = client_of
-        self.resolver = Resolver(learned=self._learned)
+        self.resolver = Resolver(learned=self._on_resolved)
         self.daemon = Daemon(machine, f"{AGENT_ROLE}@{machine.name}", AGENT_ROLE, self._boot)
         self._incarnation = 0
         #: The client of its present session.
         self.client: NuwaClient | None = None
 
-    def _learned(self, service: str, addresses: tuple[str, ...]) -> None:
+    def _on_resolved(self, service: str, addresses: tuple[str, ...]) -> None:
         self.machine.sim.trace(ServiceResolved, self.machine.name, service, ",".join(addresses))
 
     def _boot(self, owner: Owner) -> None:
@@ -46,10 +46,10 @@ class Agent:
         self._incarnation += 1
         client = self._client_of(owner, self.machine, f"agent@{self.machine.name}#{self._incarnation}")
         self.client = client
-        client.on_session_end.append(lambda: self._again(owner))
+        client.on_session_end.append(lambda: self._restart(owner))
         if open_now:
             client.open(lambda: self.resolver.use(client))
 
-    def _again(self, owner: Owner) -> None:
+    def _restart(self, owner: Owner) -> None:
         if owner.alive:
             self._start(owner, open_now=True)

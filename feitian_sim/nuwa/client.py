@@ -44,9 +44,9 @@ from feitian_sim.nuwa.heartbeat_elision import HeartbeatElision
 from feitian_sim.nuwa.messages import Attach, Close, Detach, Fired, Open, Ping, Read, ReadKind, Reply, Servers, Write
 from feitian_sim.nuwa.ordered_delivery import OrderedDelivery
 from feitian_sim.nuwa.permissions import CLIENT_NEEDS
-from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.results import Answer, make_error
 from feitian_sim.nuwa.server_order import ServerOrder
-from feitian_sim.nuwa.trace import delivered, sent
+from feitian_sim.nuwa.trace import describe_delivered, describe_sent
 from feitian_sim.nuwa.watches import Watch, WatchProgress, What
 from feitian_sim.zhongkui.verify import Reason
 
@@ -127,7 +127,7 @@ class NuwaClient:
         self._attaches = 0
         # Counts the servers given up. A call carries it, so that its late failure does not end a newer connection.
         self._connection = 0
-        self._delivery = OrderedDelivery(owner, config.request_deadline, self._deliver, self._notice_missing)
+        self._delivery = OrderedDelivery(owner, config.request_deadline, self._deliver, self._on_notice_missing)
         self._contact_ns = self._clock.monotonic_ns
         self._ping: Timer | None = None
         self._ping_due_ns = 0
@@ -153,12 +153,12 @@ class NuwaClient:
         self._unset: dict[int, None] = {}
         self._watch_number = 0
         endpoint.subscribe(Fired, self._on_fired, CLIENT_NEEDS[Fired])
-        owner.on_death(self._died)
-        self._clock.on_change(owner, self._clock_changed)
+        owner.on_death(self._on_death)
+        self._clock.on_change(owner, self._on_clock_changed)
 
-    def _died(self) -> None:
+    def _on_death(self) -> None:
         self.is_connected = False
-        self._elision.client_gone(self)
+        self._elision.on_client_gone(self)
 
     @property
     def address(self) -> str:
@@ -196,30 +196,30 @@ class NuwaClient:
         """Start with a session opened before time 0, which the client's server knows."""
         self.session, self._seen_zxid = session, zxid
         self._contact_ns = self._clock.monotonic_ns
-        self._connected()
+        self._on_connected()
 
     def _try_open(self) -> None:
         if not self._owner.alive or self.session:
             return
         message = Open(self.name, self._endpoint.address, self.timeout_ns)
-        self._call(message, partial(self._opened, self._clock.monotonic_ns), self._not_opened)
+        self._call(message, partial(self._on_open_answer, self._clock.monotonic_ns), self._on_open_failed)
 
-    def _opened(self, sent_ns: int, answer: Answer) -> None:
+    def _on_open_answer(self, sent_ns: int, answer: Answer) -> None:
         if not answer.ok:
-            self._not_opened(None)
+            self._on_open_failed(None)
             return
         if self.session:
             return
         self.session = answer.value
         self._contact_ns = sent_ns
         self._sim.emit(SessionOpened(self.name, self.session))
-        self._connected()
+        self._on_connected()
         waiting, self._on_open = self._on_open, []
         for callback in waiting:
             callback()
 
-    def _not_opened(self, _: CallError | None) -> None:
-        self.server = self._next_server()
+    def _on_open_failed(self, _: CallError | None) -> None:
+        self.server = self._choose_next_server()
         self._owner.call_later(self._config.retry, self._try_open)
 
     def close(self) -> None:
@@ -233,20 +233,20 @@ class NuwaClient:
     def _try_close(self) -> None:
         deadline_ns = self._config.request_deadline
         self._endpoint.call(
-            self._addresses[self.server], Close(self.session), deadline_ns, self._closed, self._not_closed
+            self._addresses[self.server], Close(self.session), deadline_ns, self._on_close_reply, self._on_close_failed
         )
 
-    def _closed(self, reply: Reply) -> None:
+    def _on_close_reply(self, reply: Reply) -> None:
         if reply.answer.error in ("no-leader", "detached"):
-            self._not_closed(None)
+            self._on_close_failed(None)
         else:
             self._retire()
 
-    def _not_closed(self, error: CallError | None) -> None:
+    def _on_close_failed(self, error: CallError | None) -> None:
         if error is not None and error.kind == "denied" and error.text not in _PASSING_DENIALS:
             self._retire()
             return
-        self.server = self._next_server()
+        self.server = self._choose_next_server()
         self._owner.call_later(self._config.retry, self._try_close)
 
     def _retire(self) -> None:
@@ -265,7 +265,7 @@ class NuwaClient:
             contact_ns = max(contact_ns, self._elision.last_elided_ns(self) or 0)
         return contact_ns + self.timeout_ns - self.ping_ns // 2
 
-    def _connected(self) -> None:
+    def _on_connected(self) -> None:
         was, self.is_connected = self.is_connected, True
         self._arm_ping()
         self._arm_expiry()
@@ -273,7 +273,7 @@ class NuwaClient:
             for callback in list(self.on_connected):
                 callback()
             self._send_parked()
-        self._elision.ping_answered(self)
+        self._elision.on_ping_answered(self)
 
     def _note_contact(self, sent_ns: int) -> None:
         if self._sim.facts.wants(ContactMade):
@@ -299,24 +299,24 @@ class NuwaClient:
             Ping(self.session),
             # Time must be left to try another server.
             min(self._config.request_deadline, self.ping_ns),
-            partial(self._pinged, self._connection, sent_ns),
-            partial(self._server_lost, self._connection),
+            partial(self._on_ping_reply, self._connection, sent_ns),
+            partial(self._on_server_lost, self._connection),
         )
 
-    def _pinged(self, connection: int, sent_ns: int, reply: Reply) -> None:
+    def _on_ping_reply(self, connection: int, sent_ns: int, reply: Reply) -> None:
         if connection != self._connection or self.is_over:
             return
         if not reply.answer.ok:
-            self._server_lost(connection, None)
+            self._on_server_lost(connection, None)
             return
         self._note_contact(sent_ns)
         self._arm_expiry()
         self._learn_servers(reply)
-        self._delivery.after(reply.events, partial(self._elision.ping_answered, self), noop)
+        self._delivery.after(reply.events, partial(self._elision.on_ping_answered, self), noop)
 
-    def _notice_missing(self) -> None:
+    def _on_notice_missing(self) -> None:
         """Handle a lost watch notification by switching to another server, which reports the missed changes."""
-        self._server_lost(self._connection, None)
+        self._on_server_lost(self._connection, None)
 
     def _arm_expiry(self) -> None:
         """Restart the timer that ends the session if no server responds within the session timeout."""
@@ -324,7 +324,7 @@ class NuwaClient:
             self._expiry_timer.cancel()
         self._expiry_timer = self._clock.timer(self._owner, self._contact_ns + self.timeout_ns, self._check_expiry)
 
-    def _clock_changed(self) -> None:
+    def _on_clock_changed(self) -> None:
         """Reschedule the ping and expiry timers after the machine's clock has changed."""
         if self._ping is not None and not self.is_over and not self._elision.is_elided(self):
             self._ping.cancel()
@@ -360,7 +360,7 @@ class NuwaClient:
         self._ping = self._clock.timer(self._owner, next_ns, self._send_ping)
         self._arm_expiry()
 
-    def _server_lost(self, connection: int, _: CallError | None, *, is_leaderless: bool = False) -> None:
+    def _on_server_lost(self, connection: int, _: CallError | None, *, is_leaderless: bool = False) -> None:
         """Reconnect, because the server of ``connection`` is silent, does not know this client, or lost its leader."""
         if connection != self._connection or self.is_over or not self.session:
             return
@@ -373,10 +373,10 @@ class NuwaClient:
         self._attempts += 1
         ends_round = self._attempts % len(self.servers) == 0
         starts_over = ends_round or (is_leaderless and self._attempts == 1)
-        self.server = self._start_round() if starts_over else self._next_server()
+        self.server = self._start_round() if starts_over else self._choose_next_server()
         self._owner.call_later(self._config.retry if ends_round else 0, self._attach)
 
-    def _next_server(self) -> int:
+    def _choose_next_server(self) -> int:
         """Return the id of the server that follows the current one in this client's order."""
         rank = self._order.rank
         later = [number for number, _ in self.servers if rank(number) > rank(self.server)]
@@ -407,11 +407,11 @@ class NuwaClient:
             progress.attach_again()
         self._call(
             Attach(self.session, self._seen_zxid, self.watches, self._attaches),
-            partial(self._attached, self._connection, self._clock.monotonic_ns),
-            partial(self._server_lost, self._connection),
+            partial(self._on_attach_answer, self._connection, self._clock.monotonic_ns),
+            partial(self._on_server_lost, self._connection),
         )
 
-    def _attached(self, connection: int, sent_ns: int, answer: Answer) -> None:
+    def _on_attach_answer(self, connection: int, sent_ns: int, answer: Answer) -> None:
         if connection != self._connection or self.is_over or self.is_connected:
             return
         if answer.error == "session-expired":
@@ -419,7 +419,7 @@ class NuwaClient:
         elif not answer.ok:
             if answer.error == "no-leader" and self._first_leaderless is None:
                 self._first_leaderless = self.server
-            self._server_lost(connection, None)
+            self._on_server_lost(connection, None)
         else:
             self._note_contact(sent_ns)
             if self._go_back():
@@ -429,7 +429,7 @@ class NuwaClient:
             # A server that accepts the session may still fail the operations: only their answer ends the round.
             if not self._unanswered and not self._parked:
                 self._attempts = 0
-            self._connected()
+            self._on_connected()
             for operation in list(self._unanswered.values()):
                 if operation.connection != connection:
                     self._send(operation)
@@ -453,7 +453,7 @@ class NuwaClient:
             return
         self.is_over = True
         self.is_connected = False
-        self._elision.client_gone(self)
+        self._elision.on_client_gone(self)
         self.stop_pinging()
         self._sim.emit(SessionLost(self.name, self.session, reason, self._is_of_workload))
         self._delivery.release()
@@ -463,7 +463,7 @@ class NuwaClient:
         for callback in list(self.on_session_end):
             callback()
         for operation in unfinished:
-            self._finish(operation, failed(self._seen_zxid, "session-expired"))
+            self._finish(operation, make_error(self._seen_zxid, "session-expired"))
         if self.session and self._owner.alive:
             # Also after the answer "expired": that leader may fail before its decision is committed.
             self._try_close()
@@ -530,12 +530,12 @@ class NuwaClient:
         self._sequence += 1
         message = Write(self.session, self._sequence, self._answered, change)
         if self._sim.facts.wants(CommandSent):
-            self._sim.emit(sent(self.session, self._sequence, change))
+            self._sim.emit(describe_sent(self.session, self._sequence, change))
         self._start(PendingOperation(message, op, path, self._sim.now, done))
 
     def _start(self, operation: PendingOperation) -> None:
         if self.is_over or not self.session:
-            self._owner.call_later(0, self._finish, operation, failed(self._seen_zxid, "session-expired"))
+            self._owner.call_later(0, self._finish, operation, make_error(self._seen_zxid, "session-expired"))
         elif self.is_connected:
             self._send(operation)
         else:
@@ -548,8 +548,11 @@ class NuwaClient:
             operation.backoff.cancel()
         operation.possible_runs += 1
         operation.connection = connection = self._connection
-        failed_, dropped = partial(self._failed, operation, connection), partial(self._dropped, operation)
-        done = partial(self._ended, operation, connection)
+        failed_, dropped = (
+            partial(self._on_operation_failed, operation, connection),
+            partial(self._on_answer_dropped, operation),
+        )
+        done = partial(self._on_operation_answer, operation, connection)
         if isinstance(operation.message, Read):
             done = partial(self._read_here, operation, self._attaches, done)
         self._call(operation.message, done, failed_, dropped)
@@ -563,7 +566,7 @@ class NuwaClient:
         else:
             self._parked.append(operation)
 
-    def _ended(self, operation: PendingOperation, connection: int, answer: Answer) -> None:
+    def _on_operation_answer(self, operation: PendingOperation, connection: int, answer: Answer) -> None:
         if isinstance(operation.message, Write) and operation.message.sequence not in self._unanswered:
             return
         if answer.error == "no-leader" and not self.is_over:
@@ -571,7 +574,7 @@ class NuwaClient:
                 pause_ns = min(self._config.retry << operation.tries, self._config.backoff_max)
                 operation.tries += 1
                 operation.backoff = self._owner.timer(pause_ns, self._send_again, operation)
-            self._server_lost(connection, None, is_leaderless=True)
+            self._on_server_lost(connection, None, is_leaderless=True)
             return
         if answer.error == "detached" and not self.is_over:
             self._retry_elsewhere(operation, connection, None)
@@ -590,13 +593,13 @@ class NuwaClient:
             # Another server has answered it meanwhile, or it has ended with the session.
             return
         if self.is_over:
-            self._finish(operation, failed(self._seen_zxid, "session-expired"))
+            self._finish(operation, make_error(self._seen_zxid, "session-expired"))
         elif self.is_connected:
             self._send(operation)
         elif not isinstance(operation.message, Write):
             self._parked.append(operation)
 
-    def _failed(self, operation: PendingOperation, connection: int, error: CallError) -> None:
+    def _on_operation_failed(self, operation: PendingOperation, connection: int, error: CallError) -> None:
         if not error.may_have_run:
             operation.possible_runs -= 1
         if error.kind in ("denied", "too-large") and error.text not in _PASSING_DENIALS:
@@ -604,16 +607,16 @@ class NuwaClient:
                 # Another attempt has been answered, or it has ended with the session.
                 return
             is_unknown = error.kind == "denied" and isinstance(operation.message, Write) and operation.possible_runs > 0
-            self._finish(operation, failed(self._seen_zxid, "uncertain" if is_unknown else error.kind, error.text))
+            self._finish(operation, make_error(self._seen_zxid, "uncertain" if is_unknown else error.kind, error.text))
             return
         if self.is_over:
             # Writes have ended with the session; a read that was in progress ends now.
             if not isinstance(operation.message, Write):
-                self._finish(operation, failed(self._seen_zxid, "session-expired"))
+                self._finish(operation, make_error(self._seen_zxid, "session-expired"))
             return
         self._retry_elsewhere(operation, connection, error)
 
-    def _dropped(self, operation: PendingOperation) -> None:
+    def _on_answer_dropped(self, operation: PendingOperation) -> None:
         """Queue a read for retry after its answer was dropped because earlier notifications are missing.
 
         Writes need no action here: all unanswered writes are resent on reconnection.
@@ -625,7 +628,7 @@ class NuwaClient:
         """Retry an operation on the next server, because that of ``connection`` did not answer it."""
         if not isinstance(operation.message, Write):
             self._parked.append(operation)
-        self._server_lost(connection, error)
+        self._on_server_lost(connection, error)
         if self.is_connected:
             # The client is connected to another server already.
             self._send_parked()
@@ -651,7 +654,7 @@ class NuwaClient:
         path, since_ns = operation.path, operation.since_ns
         self._sim.trace(Operation, self.name, operation.op, path, since_ns, answer.error, answer.zxid)
         if self._sim.facts.wants(AnswerDelivered):
-            self._sim.emit(delivered(message, operation.op, path, answer))
+            self._sim.emit(describe_delivered(message, operation.op, path, answer))
         operation.done(answer)
 
     def _watch_answered(self, watch: Watch, answer: Answer, *, watch_missing: bool) -> None:
@@ -660,7 +663,7 @@ class NuwaClient:
         if entry is None:
             return
         if answer.ok or (answer.error == "no-node" and watch_missing):
-            entry[1].up_to(answer.zxid)
+            entry[1].advance_to(answer.zxid)
         else:
             del self._watches[watch.number]
 
@@ -676,11 +679,11 @@ class NuwaClient:
         """Call the server, and delay its answer until all earlier watch notifications have arrived."""
         server, attaches = self.server, self._attaches
 
-        def arrived(reply: Reply) -> None:
+        def on_reply(reply: Reply) -> None:
             self._learn_servers(reply)
             self._delivery.after(reply.events if attaches == self._attaches else 0, partial(done, reply.answer), dropped)
 
-        self._endpoint.call(self._addresses[server], message, self._config.request_deadline, arrived, failed_)
+        self._endpoint.call(self._addresses[server], message, self._config.request_deadline, on_reply, failed_)
 
     def _on_fired(self, sender: str, fired: Fired) -> None:
         if fired.session != self.session or self.is_over:

@@ -27,7 +27,7 @@ class MemberCommand(StrictModel):
     by: str = Field(default="", description="replace: the machine whose server joins; default none.")
 
     @model_validator(mode="after")
-    def _names_a_successor(self) -> MemberCommand:
+    def _check_successor(self) -> MemberCommand:
         if self.kind == "replace" and not self.by:
             raise ValueError("replace needs the machine of the new server: add by: r3/m0")
         if self.kind != "replace" and self.by:
@@ -126,7 +126,7 @@ class NuwaConfig(StrictModel):
         """Whether server membership can change during the run."""
         return bool(self.commands) or self.replace_lost_every is not None
 
-    def fewest(self, servers: int) -> int:
+    def count_min_servers(self, servers: int) -> int:
         """The minimum number of servers at any time under the configured changes, starting with ``servers``."""
         commands = sorted(self.commands, key=lambda order: order.at)
         return min(accumulate((bool(order.joining) - bool(order.leaving) for order in commands), initial=servers))

@@ -84,14 +84,14 @@ class Registration:
             return
         self._is_writing = True
         if self._is_wanted:
-            self._client.create(self._path, self._address.encode(), self._written, ephemeral=True)
+            self._client.create(self._path, self._address.encode(), self._on_write_answer, ephemeral=True)
         else:
-            self._client.delete(self._path, self._written)
+            self._client.delete(self._path, self._on_write_answer)
 
-    def _written(self, answer: Answer) -> None:
+    def _on_write_answer(self, answer: Answer) -> None:
         if answer.error == "exists":
             self._is_outdated = True
-            self._client.delete(self._path, self._written)
+            self._client.delete(self._path, self._on_write_answer)
             return
         self._is_writing = False
         if self._is_outdated:
@@ -162,7 +162,7 @@ class Resolver:
         """Start with a session opened before time 0."""
         self._client = client
 
-    def know(self, service: str, addresses: tuple[str, ...]) -> None:
+    def preload(self, service: str, addresses: tuple[str, ...]) -> None:
         """Start with addresses that have been known and watched since before time 0."""
         if service not in self._services and self._client is not None:
             self._services[service] = Followed(addresses, True)

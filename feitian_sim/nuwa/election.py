@@ -59,10 +59,10 @@ class Candidate:
         self._lease_timer: Timer | None = None
         # The session's lease is measured by the machine's clock.
         self._clock = client.machine.clock
-        self._clock.on_change(owner, self._clock_changed)
-        client.on_session_end.append(self._session_ended)
-        client.on_suspended.append(self._suspended)
-        client.on_connected.append(self._connected)
+        self._clock.on_change(owner, self._on_clock_changed)
+        client.on_session_end.append(self._on_session_ended)
+        client.on_suspended.append(self._on_suspended)
+        client.on_connected.append(self._on_connected)
 
     @property
     def holds(self) -> bool:
@@ -75,7 +75,7 @@ class Candidate:
             return
         self._wants = True
         self._attempt += 1
-        stands = partial(self._entered, self._attempt)
+        stands = partial(self._on_file_created, self._attempt)
         self._client.create(self._directory + _PREFIX, self._value, stands, ephemeral=True, sequential=True)
 
     def preload_campaign(self, path: str, before: str) -> None:
@@ -84,7 +84,7 @@ class Candidate:
         self._wants = True
         if before:
             self._check = object()
-            self._client.preload_watch(before, "node", self._step(self.check))
+            self._client.preload_watch(before, "node", self._bind_to_check(self.check))
         else:
             self.token = token_of(1, path)
 
@@ -105,14 +105,14 @@ class Candidate:
     def leave(self) -> None:
         """Resign permanently and unregister the session callbacks."""
         self.resign()
-        self._client.on_session_end.remove(self._session_ended)
-        self._client.on_suspended.remove(self._suspended)
-        self._client.on_connected.remove(self._connected)
+        self._client.on_session_end.remove(self._on_session_ended)
+        self._client.on_suspended.remove(self._on_suspended)
+        self._client.on_connected.remove(self._on_connected)
         if self._lease_timer is not None:
             self._lease_timer.cancel()
             self._lease_timer = None
 
-    def _entered(self, attempt: int, answer: Answer) -> None:
+    def _on_file_created(self, attempt: int, answer: Answer) -> None:
         current = self._wants and attempt == self._attempt
         if answer.ok and current:
             self._path = answer.value
@@ -130,9 +130,9 @@ class Candidate:
         """
         if self._path:
             self._check = object()
-            self._client.read("names", self._directory, self._step(self._candidates_read), fresh=False)
+            self._client.read("names", self._directory, self._bind_to_check(self._on_candidates_read), fresh=False)
 
-    def _step(self, callback: Callable[..., object]) -> Callable[..., object]:
+    def _bind_to_check(self, callback: Callable[..., object]) -> Callable[..., object]:
         """Wrap ``callback`` so that it runs only while the present check is in progress."""
         check = self._check
 
@@ -142,7 +142,7 @@ class Candidate:
 
         return step
 
-    def _candidates_read(self, answer: Answer) -> None:
+    def _on_candidates_read(self, answer: Answer) -> None:
         if not answer.ok or not self._path or self.holds:
             self._check = None
             return
@@ -151,27 +151,27 @@ class Candidate:
         position = bisect_left(names, mine)
         if position == len(names) or names[position] != mine:
             # The server's state is older than the file, or the session is over, which the client will report.
-            self._owner.call_later(self._client.ping_ns, self._step(self.check))
+            self._owner.call_later(self._client.ping_ns, self._bind_to_check(self.check))
             return
         if position and names[position - 1].startswith(_PREFIX):
             # A predecessor that has left never returns, so a watch on its missing file would stay for ever.
-            before, on_answer = self._directory + names[position - 1], self._step(self._watch_set)
-            self._client.read("stat", before, on_answer, watch=self._step(self.check), watch_missing=False)
+            before, on_answer = self._directory + names[position - 1], self._bind_to_check(self._watch_set)
+            self._client.read("stat", before, on_answer, watch=self._bind_to_check(self.check), watch_missing=False)
         else:
-            self._client.read("stat", self._path, self._step(self._first_confirmed), fresh=True)
+            self._client.read("stat", self._path, self._bind_to_check(self._on_first_confirmed), fresh=True)
 
     def _watch_set(self, answer: Answer) -> None:
         if not answer.ok:
             self.check()
 
-    def _first_confirmed(self, answer: Answer) -> None:
+    def _on_first_confirmed(self, answer: Answer) -> None:
         self._check = None
         if not answer.ok or self.holds or not self._path or not isinstance(answer.value, Stat):
             return
         if self._client.lease_until_ns <= self._clock.monotonic_ns:
             # The answer is late: the session may have expired since, and another candidate may lead.
             self._check = object()
-            self._owner.call_later(self._client.ping_ns // 2, self._step(self.check))
+            self._owner.call_later(self._client.ping_ns // 2, self._bind_to_check(self.check))
             return
         self.token = token_of(answer.value.created_zxid, self._path)
         self._sim.emit(Elected(self._directory, self._client.name, self.token))
@@ -180,24 +180,24 @@ class Candidate:
 
     # Suspended sessions
 
-    def _suspended(self) -> None:
+    def _on_suspended(self) -> None:
         if self.holds:
             self._lease_timer = self._clock.timer(self._owner, self._client.lease_until_ns, self._depose)
 
-    def _clock_changed(self) -> None:
+    def _on_clock_changed(self) -> None:
         """Reschedule the lease timer after the machine's clock has changed."""
         if self._lease_timer is not None:
             self._lease_timer.cancel()
-            self._suspended()
+            self._on_suspended()
 
-    def _connected(self) -> None:
+    def _on_connected(self) -> None:
         if self._lease_timer is not None:
             self._lease_timer.cancel()
             self._lease_timer = None
         if self._check is None and not self.holds:
             self.check()
 
-    def _session_ended(self) -> None:
+    def _on_session_ended(self) -> None:
         self._path = ""
         self._wants = False
         self._depose()

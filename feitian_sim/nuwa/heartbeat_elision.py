@@ -43,7 +43,7 @@ class HeartbeatElision:
         #: Sessions without a client, and since when: the leader has yet to declare them expired.
         self.abandoned: dict[int, int] = {}
 
-    def ping_answered(self, client: NuwaClient) -> None:
+    def on_ping_answered(self, client: NuwaClient) -> None:
         """Stop simulating a client's pings after a successful one, if no later ping can be missed."""
         if not self._elide or client in self._elided:
             return
@@ -119,7 +119,7 @@ class HeartbeatElision:
             leader.arm_expiry()
         client.resume_pings(last_ns, entry[1])
 
-    def client_gone(self, client: NuwaClient) -> None:
+    def on_client_gone(self, client: NuwaClient) -> None:
         """Stop ping elision for a client that died or ended its session, and mark the session as abandoned."""
         self.end(client)
         if client.session:

@@ -49,11 +49,11 @@ class MemberChanges:
     def start(self) -> None:
         """Schedule the scenario's membership changes and, if configured, the periodic check for lost disks."""
         for order in self._config.commands:
-            self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
+            self._endpoint.owner.call_later(order.at, self._queue_change, order.leaving, order.joining)
         if self._config.replace_lost_every is not None:
             self._check()
 
-    def _order(self, leaving: str, joining: str) -> None:
+    def _queue_change(self, leaving: str, joining: str) -> None:
         self._changes.append((leaving, joining))
         self._advance()
 
@@ -67,9 +67,9 @@ class MemberChanges:
             daemon.start()
         self._endpoint.sim.trace(MemberChangeStarted, leaving, joining)
         old, new = (self._server_on(name).address if name else "" for name in (leaving, joining))
-        self._withdraw = self._operator.replace(old, new, self._done)
+        self._withdraw = self._operator.replace(old, new, self._on_change_ended)
 
-    def _done(self, rejection: str) -> None:
+    def _on_change_ended(self, rejection: str) -> None:
         assert not rejection, f"the operator may not change members: {rejection}"
         self._withdraw = None
         leaving, _ = self._changes.popleft()
@@ -89,12 +89,16 @@ class MemberChanges:
         self._endpoint.owner.call_later(self._config.replace_lost_every, self._check)
         for server in list(self._cell.servers):
             lost = server.machine.name
-            if lost in self._given_up or not server.has_lost_its_disk or (spare := self._spare(server.machine)) is None:
+            if (
+                lost in self._given_up
+                or not server.has_lost_its_disk
+                or (spare := self._find_spare(server.machine)) is None
+            ):
                 continue
             self._given_up.add(lost)
             self._taken.add(spare.name)
             if self._withdraw is None or self._changes[0][1] != lost:
-                self._order(lost, spare.name)
+                self._queue_change(lost, spare.name)
                 continue
             # The new server is lost too, perhaps as a member already: the spare takes its place in this change.
             self._withdraw()
@@ -105,7 +109,7 @@ class MemberChanges:
             self._changes.appendleft((lost, spare.name))
             self._advance()
 
-    def _spare(self, lost: Machine) -> Machine | None:
+    def _find_spare(self, lost: Machine) -> Machine | None:
         """Return a working machine that never ran a Nuwa server, far from the other servers; None if none."""
         members = [
             server.machine for server in self._cell.servers if server.machine.name not in (*self._given_up, lost.name)

@@ -23,7 +23,7 @@ def is_failure(code: str) -> bool:
     return code not in STATE_ERRORS
 
 
-def _of_loads(tables: Tables, columns: Mapping[str, Column]) -> Mapping[str, Column]:
+def _select_load_operations(tables: Tables, columns: Mapping[str, Column]) -> Mapping[str, Column]:
     """Return the operations of nuwa workload clients, excluding those of the platform's own clients."""
     loads = tuple(f"{load}-" for load in tables.column("nuwa.account", "load").astype(str))
     if not columns or not loads:
@@ -36,8 +36,8 @@ def _is_owned(columns: Mapping[str, Column], prefixes: tuple[str, ...]) -> Colum
     return among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(prefixes)])
 
 
-def _latencies(tables: Tables, *, writes: bool) -> Durations | None:
-    columns = _of_loads(tables, tables.settled(_OPERATION))
+def _collect_latencies(tables: Tables, *, writes: bool) -> Durations | None:
+    columns = _select_load_operations(tables, tables.settled(_OPERATION))
     if columns:
         columns = select(columns, among(peek(columns, "op"), _WRITES) == writes)
     what = _WRITES if writes else _READS
@@ -45,27 +45,27 @@ def _latencies(tables: Tables, *, writes: bool) -> Durations | None:
 
 
 def _latency(writes: bool) -> Callable[[Tables], Measured]:
-    return lambda tables: _latencies(tables, writes=writes)
+    return lambda tables: _collect_latencies(tables, writes=writes)
 
 
 def _rate(writes: bool) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
-        found = _latencies(tables, writes=writes)
+    def measure(tables: Tables) -> Measured:
+        found = _collect_latencies(tables, writes=writes)
         if found is None:
             return None
         loads = find_loads(tables, _OPERATION, tuple(_WRITES if writes else _READS))
         return per_active_s(tables, _OPERATION, len(found.ended), loads=loads)
 
-    return measured
+    return measure
 
 
 def _pause(writes: bool) -> Callable[[Tables], Measured]:
     """Return a function that measures the longest time in which writes (or reads) were tried and none succeeded."""
 
-    def measured(tables: Tables) -> Measured:
+    def measure(tables: Tables) -> Measured:
         still = tables.durations(None, _OPERATION, *(_WRITES if writes else _READS))
         open_s = np.concatenate([still.open, still.recurring]) if still is not None else np.zeros(0)
-        columns = _of_loads(tables, tables.columns(_OPERATION))
+        columns = _select_load_operations(tables, tables.columns(_OPERATION))
         requested = among(peek(columns, "op"), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
         if not len(open_s) and not requested.any():
             return None
@@ -90,7 +90,7 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
             return AtLeast(longest) if len(open_s) and not _still_requests(tables, columns) else longest
         return AtLeast(longest) if longest else longest
 
-    return measured
+    return measure
 
 
 def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:

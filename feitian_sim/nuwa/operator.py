@@ -49,9 +49,9 @@ class NuwaOperator:
 
         def request(address: str) -> None:
             if not is_withdrawn:
-                self._endpoint.call(address, order, self._config.request_deadline, answered, failed)
+                self._endpoint.call(address, order, self._config.request_deadline, on_answer, on_error)
 
-        def again(address: str = "") -> None:
+        def retry(address: str = "") -> None:
             nonlocal turn
             if not address:
                 # A redirect takes no turn: a stale one could otherwise skip the same server in every round.
@@ -59,17 +59,17 @@ class NuwaOperator:
             other = address or known[turn % len(known)]
             self._endpoint.owner.call_later(self._config.retry, request, other)
 
-        def waits(what: str) -> None:
+        def record_wait(what: str) -> None:
             nonlocal number
             sim.unfinished.end(number)
             number = sim.unfinished.start(start_ns, ServerReplaced.kind, what)
 
-        def answered(answer: Replacement) -> None:
+        def on_answer(answer: Replacement) -> None:
             if is_withdrawn:
                 return
             if answer.waits_for:
-                waits(answer.waits_for)
-                again(answer.leader)
+                record_wait(answer.waits_for)
+                retry(answer.leader)
                 return
             sim.unfinished.end(number)
             self._servers = answer.servers
@@ -77,12 +77,12 @@ class NuwaOperator:
             sim.emit(ServerReplaced(leaving, joining, start_ns))
             done("")
 
-        def failed(error: CallError) -> None:
+        def on_error(error: CallError) -> None:
             if error.kind == "denied":
                 sim.unfinished.end(number)
                 done(error.text)
             else:
-                again()
+                retry()
 
         request(self._servers[0][1])
         return withdraw

@@ -43,7 +43,7 @@ class OrderedDelivery:
         self.received = 0
         self._early.clear()
         held, self._held = self._held, []
-        self._rest()
+        self._cancel_timer()
         for _, _, dropped in held:
             dropped()
 
@@ -51,7 +51,7 @@ class OrderedDelivery:
         """Deliver waiting and later answers at once: the session is over and no more notifications will arrive."""
         self._is_released = True
         held, self._held = self._held, []
-        self._rest()
+        self._cancel_timer()
         for _, say, _ in held:
             say()
 
@@ -76,11 +76,11 @@ class OrderedDelivery:
             late = [say for notices, say, _ in self._held if notices <= self.received]
             self._held = [entry for entry in self._held if entry[0] > self.received]
             if not self._held:
-                self._rest()
+                self._cancel_timer()
             for say in late:
                 say()
 
-    def _rest(self) -> None:
+    def _cancel_timer(self) -> None:
         if self._missing is not None:
             self._missing.cancel()
             self._missing = None

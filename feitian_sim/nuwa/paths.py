@@ -29,7 +29,7 @@ def parent_of(path: str) -> str:
     return path[: path.rstrip("/").rindex("/") + 1]
 
 
-def sibling(path: str) -> str:
+def toggle_slash(path: str) -> str:
     """Return the path with its trailing ``/`` toggled. A file and a directory cannot share a name."""
     return path[:-1] if is_directory(path) else path + "/"
 

@@ -18,9 +18,9 @@ class Subscription:
 
     def __init__(self, client: NuwaClient, directory: str, received: OnMessage) -> None:
         self._received = received
-        client.read("stat", directory, noop, watch=self._fired, what="below")
+        client.read("stat", directory, noop, watch=self._on_watch_fired, what="below")
 
-    def _fired(self, fired: Fired) -> None:
+    def _on_watch_fired(self, fired: Fired) -> None:
         self._received(fired.path, fired.zxid)
 
 
@@ -43,9 +43,9 @@ class Publisher:
             self._put()
 
     def _put(self) -> None:
-        self._client.put(self._path, self._waiting[0][0], self._published)
+        self._client.put(self._path, self._waiting[0][0], self._on_put_answer)
 
-    def _published(self, answer: Answer) -> None:
+    def _on_put_answer(self, answer: Answer) -> None:
         _, done = self._waiting.popleft()
         if self._waiting:
             self._put()

@@ -76,7 +76,7 @@ def _count_characters(items: tuple[Any, ...]) -> int:
         return sum(len(str(item)) for item in items)
 
 
-def failed(zxid: int, error: str, text: str = "") -> Answer:
+def make_error(zxid: int, error: str, text: str = "") -> Answer:
     """An answer with one of the known errors."""
     assert error in ERRORS, f"{error!r} is no kind of error"
     return Answer(zxid, None, error, text or ERRORS[error])

@@ -43,10 +43,10 @@ from feitian_sim.nuwa.messages import (
 )
 from feitian_sim.nuwa.paths import ROOT, parent_of
 from feitian_sim.nuwa.permissions import SERVER_NEEDS
-from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.results import Answer, make_error
 from feitian_sim.nuwa.session_expiry import SessionExpiry
 from feitian_sim.nuwa.state import NuwaState
-from feitian_sim.nuwa.trace import applied, tree_sum
+from feitian_sim.nuwa.trace import describe_applied, tree_sum
 from feitian_sim.nuwa.watches import Watch, WatchTable, changes_below, has_changed
 from feitian_sim.replog import Group, ReplicatedLog
 
@@ -193,16 +193,16 @@ class NuwaServer:
             Close: self._close,
             Read: self._read,
             Write: self._write,
-            Forward: self._forwarded,
-            FreshRead: self._fresh_read,
-            Touch: self._touched,
+            Forward: self._on_forward,
+            FreshRead: self._on_fresh_read,
+            Touch: self._on_touch,
             ReplaceServer: self._replace,
         }
         for message, handler in handlers.items():
-            own = self._by_its_subject(handler) if message in (Attach, Ping, Close, Write) else handler
+            own = self._restrict_to_subject(handler) if message in (Attach, Ping, Close, Write) else handler
             self._endpoint.serve(message, own, SERVER_NEEDS[message])
         self._endpoint.subscribe(Detach, self._detach, SERVER_NEEDS[Detach])
-        owner.on_death(self._died)
+        owner.on_death(self._on_death)
         self.machine.clock.on_change(owner, self.arm_expiry)
         self.log = ReplicatedLog(
             sim=self._sim,
@@ -217,13 +217,13 @@ class NuwaServer:
             newcomer=self._is_newcomer,
         )
         self._is_newcomer = False
-        self.log.on_lead.append(self._became_leader)
-        self.log.on_follow.append(self._lost_leadership)
-        self.log.on_members.append(self._members_changed)
+        self.log.on_lead.append(self._on_elected)
+        self.log.on_follow.append(self._on_deposed)
+        self.log.on_members.append(self._on_members_changed)
         if self.log.is_leader:
-            self._became_leader(self.log.epoch)
+            self._on_elected(self.log.epoch)
 
-    def _died(self) -> None:
+    def _on_death(self) -> None:
         self.log = None
         self.expiry = None
         self.on_turn()
@@ -254,7 +254,7 @@ class NuwaServer:
         """Return whether it has lost its leader since ``client`` connected. ZooKeeper then closes the connection."""
         return self.log is None or self.log.leader is None or self.log.epoch != client.epoch
 
-    def _members_changed(self) -> None:
+    def _on_members_changed(self) -> None:
         if self._has_left:
             # Its state is no longer updated: clients must connect to another server.
             self._detach_all()
@@ -286,7 +286,7 @@ class NuwaServer:
         """Apply a committed command, fire watches, and answer the reads that waited for this state."""
         answer = self.state.apply(index, command)
         if self._is_traced:
-            self._sim.emit(applied(self.number, index, command, answer))
+            self._sim.emit(describe_applied(self.number, index, command, answer))
             if isinstance(command, OpenSession) and answer.ok:
                 self._sim.emit(SessionBootstrapped(answer.value, command.timeout_ns))
         for change in self.state.take_changes():
@@ -295,16 +295,16 @@ class NuwaServer:
                 self._sim.starts(f"nuwa:/{parent_of(change.path)}")
             if change.kind == "deleted":
                 self._deleted[change.path] = change.zxid
-            for watch in self.watches.fired_by(change):
+            for watch in self.watches.fire(change):
                 self._fire(watch, change.path, change.kind, change.zxid)
         if self.expiry is not None and answer.ok:
             # A repeated request must not revive a session whose end is proposed already.
             if isinstance(command, OpenSession) and (answer.value == index or self.expiry.knows(answer.value)):
-                self.expiry.opened(answer.value, command.timeout_ns, self.machine.clock.monotonic_ns)
+                self.expiry.track(answer.value, command.timeout_ns, self.machine.clock.monotonic_ns)
                 self.heartbeats_ns[answer.value] = self._sim.now
                 self.arm_expiry()
             elif isinstance(command, EndSession):
-                self.expiry.ended(command.session)
+                self.expiry.forget(command.session)
                 self.heartbeats_ns.pop(command.session, None)
         elif isinstance(command, OpenSession) and answer.ok:
             # Its leader may have died before applying it.
@@ -367,7 +367,7 @@ class NuwaServer:
 
     # Leadership and session expiry
 
-    def _became_leader(self, _: int) -> None:
+    def _on_elected(self, _: int) -> None:
         sessions = ((session.number, session.timeout_ns) for session in self.state.sessions.values())
         self.expiry = SessionExpiry(sessions, self.machine.clock.monotonic_ns)
         if self._config.extends_sessions and self._sim.now:
@@ -375,7 +375,7 @@ class NuwaServer:
         self.arm_expiry()
         self.on_turn()
 
-    def _lost_leadership(self) -> None:
+    def _on_deposed(self) -> None:
         self.expiry = None
         self.on_turn()
 
@@ -401,23 +401,23 @@ class NuwaServer:
     def _expire(self, now_ns: int) -> None:
         if self.expiry is None or self.log is None:
             return
-        for session in self.expiry.overdue(now_ns):
+        for session in self.expiry.pop_expired(now_ns):
             # A session without a heartbeat was preloaded at time 0.
             last_ns = self.heartbeats_ns.get(session, 0)
             self._sim.emit(SessionExpired(session, self.expiry.silent_ns(session, now_ns), last_ns))
-            self.expiry.ended(session)
+            self.expiry.forget(session)
             self.log.propose(EndSession(session, True), EndSession(session, True).size_bytes, noop, noop)
         self.arm_expiry()
 
     def _confirm(self, session: int, done: Callable[[Answer], object]) -> None:
         """Handle a client's heartbeat at the leader: verify its own leadership, then renew the session."""
         if self.log is None or self.expiry is None:
-            done(failed(self.state.zxid, "no-leader"))
+            done(make_error(self.state.zxid, "no-leader"))
             return
 
-        def leads() -> None:
+        def on_leadership_confirmed() -> None:
             if self.expiry is None or not self.expiry.knows(session):
-                done(failed(self.state.zxid, "session-expired"))
+                done(make_error(self.state.zxid, "session-expired"))
                 return
             self.expiry.record_contact(session, self.machine.clock.monotonic_ns)
             self.heartbeats_ns[session] = self._sim.now
@@ -426,17 +426,17 @@ class NuwaServer:
                 self.arm_expiry()
             done(Answer(self.state.zxid))
 
-        self.log.read(leads, lambda _: done(failed(self.state.zxid, "no-leader")))
+        self.log.read(on_leadership_confirmed, lambda _: done(make_error(self.state.zxid, "no-leader")))
 
     # Sessions
 
-    def _by_its_subject(self, handler: Callable[[IncomingCall], object]) -> Callable[[IncomingCall], None]:
+    def _restrict_to_subject(self, handler: Callable[[IncomingCall], object]) -> Callable[[IncomingCall], None]:
         """Wrap ``handler`` so that only the identity that opened a session may use it; ids are not secret."""
 
         def handle(call: IncomingCall) -> None:
             session = self.state.sessions.get(call.message.session)
             if session is not None and session.subject and session.subject != call.subject:
-                call.reply(Reply(failed(self.state.zxid, "denied", "this session has another owner"), 0))
+                call.reply(Reply(make_error(self.state.zxid, "denied", "this session has another owner"), 0))
             else:
                 handler(call)
 
@@ -446,13 +446,13 @@ class NuwaServer:
         request: Open = call.message
         sender = call.sender
 
-        def opened(answer: Answer) -> None:
+        def on_opened(answer: Answer) -> None:
             if answer.ok:
                 self.attached[answer.value] = AttachedClient(answer.value, sender, self._epoch)
                 self.on_doubt(answer.value)
             self._reply(call, answer)
 
-        self._to_leader(OpenSession(request.owner, request.nonce, request.timeout_ns, call.subject), call, opened)
+        self._to_leader(OpenSession(request.owner, request.nonce, request.timeout_ns, call.subject), call, on_opened)
 
     def _close(self, call: IncomingCall) -> None:
         self._to_leader(EndSession(call.message.session, False), call, lambda answer: self._reply(call, answer))
@@ -460,18 +460,18 @@ class NuwaServer:
     def _attach(self, call: IncomingCall) -> None:
         request: Attach = call.message
         if self._is_syncing:
-            self._reply(call, failed(self.state.zxid, "detached"))
+            self._reply(call, make_error(self.state.zxid, "detached"))
             return
         if request.seen_zxid > self.state.zxid:
             self._waiting.append((request.seen_zxid, call))
             return
         if request.session not in self.state.sessions:
-            self._unknown_session(call, request.session)
+            self._check_unknown_session(call, request.session)
             return
         present = self.attached.get(request.session)
         if present is not None and present.attach > request.attach:
             # This request is late: the client has left and returned since.
-            self._reply(call, failed(self.state.zxid, "detached"))
+            self._reply(call, make_error(self.state.zxid, "detached"))
             return
         self.attach(request.session, call.sender, request.watches, request.attach)
         self._touch(request.session, call)
@@ -482,10 +482,10 @@ class NuwaServer:
             self.watches.forget(str(message.session))
             del self.attached[message.session]
 
-    def _unknown_session(self, call: IncomingCall, session: int) -> None:
+    def _check_unknown_session(self, call: IncomingCall, session: int) -> None:
         """Check a locally unknown session with the leader, since this server's state may be stale."""
         if self.leads:
-            self._fresh(lambda: self._attach_or_reject(call, session), call)
+            self._await_fresh_state(lambda: self._attach_or_reject(call, session), call)
         else:
             self._query_leader(FreshRead("stat", "/"), call, lambda answer: self._evaluate_unknown(call, session, answer))
 
@@ -502,17 +502,17 @@ class NuwaServer:
         if session in self.state.sessions:
             self._attach(call)
         else:
-            self._reply(call, failed(self.state.zxid, "session-expired"))
+            self._reply(call, make_error(self.state.zxid, "session-expired"))
 
     def _ping(self, call: IncomingCall) -> None:
         session = call.message.session
         if session not in self.attached:
             # This server was restarted or restored from a snapshot: the client must register its watches again.
-            self._reply(call, failed(self.state.zxid, "detached"))
+            self._reply(call, make_error(self.state.zxid, "detached"))
             return
         self._touch(session, call)
 
-    def _touched(self, call: IncomingCall) -> None:
+    def _on_touch(self, call: IncomingCall) -> None:
         self._confirm(call.message.session, call.reply)
 
     def _touch(self, session: int, call: IncomingCall) -> None:
@@ -535,13 +535,13 @@ class NuwaServer:
         if request.fresh and not self.leads:
             self._query_leader(FreshRead(request.kind, request.path), call, lambda answer: self._reply(call, answer))
         elif request.fresh:
-            self._fresh(lambda: self._reply(call, self._read_tree(request.kind, request.path)), call)
+            self._await_fresh_state(lambda: self._reply(call, self._read_tree(request.kind, request.path)), call)
         elif request.session not in self.attached or self._is_syncing:
             # This server was restarted or restored from a snapshot and does not know the client's watches. The client
             # could see a change of which it is never notified.
-            self._reply(call, failed(self.state.zxid, "detached"))
+            self._reply(call, make_error(self.state.zxid, "detached"))
         elif self._has_lost_leader(self.attached[request.session]):
-            self._reply(call, failed(self.state.zxid, "no-leader"))
+            self._reply(call, make_error(self.state.zxid, "no-leader"))
         elif request.seen_zxid > self.state.zxid:
             self._waiting.append((request.seen_zxid, call))
         else:
@@ -576,19 +576,19 @@ class NuwaServer:
             else:
                 self._answer_read(call)
 
-    def _fresh(self, say: Callable[[], object], call: IncomingCall) -> None:
+    def _await_fresh_state(self, say: Callable[[], object], call: IncomingCall) -> None:
         assert self.log is not None
-        self.log.read(say, lambda _: self._reply(call, failed(self.state.zxid, "no-leader")))
+        self.log.read(say, lambda _: self._reply(call, make_error(self.state.zxid, "no-leader")))
 
-    def _fresh_read(self, call: IncomingCall) -> None:
+    def _on_fresh_read(self, call: IncomingCall) -> None:
         if not self.leads:
-            call.reply(failed(self.state.zxid, "no-leader"))
+            call.reply(make_error(self.state.zxid, "no-leader"))
             return
         assert self.log is not None
         request: FreshRead = call.message
         self.log.read(
             lambda: call.reply(self._read_tree(request.kind, request.path)),
-            lambda _: call.reply(failed(self.state.zxid, "no-leader")),
+            lambda _: call.reply(make_error(self.state.zxid, "no-leader")),
         )
 
     # Writes
@@ -626,7 +626,7 @@ class NuwaServer:
                 waiter(answer)
 
         def fail_all(_: object) -> None:
-            answer_all(failed(self.state.zxid, "no-leader"))
+            answer_all(make_error(self.state.zxid, "no-leader"))
 
         on_result = partial(self._apply_thread.submit, answer_all) if self._apply_thread else answer_all
         self.log.propose(command, command.size_bytes, on_result, fail_all)
@@ -634,21 +634,21 @@ class NuwaServer:
     def _query_leader(self, message: object, call: IncomingCall, done: Callable[[Answer], object]) -> None:
         leader = self.log.leader if self.log is not None else None
         if self._has_left or self._is_syncing:
-            done(failed(self.state.zxid, "detached"))
+            done(make_error(self.state.zxid, "detached"))
             return
         if leader is None or leader == self.number:
-            done(failed(self.state.zxid, "no-leader"))
+            done(make_error(self.state.zxid, "no-leader"))
             return
 
-        def lost(_: CallError) -> None:
-            done(failed(self.state.zxid, "no-leader"))
+        def on_error(_: CallError) -> None:
+            done(make_error(self.state.zxid, "no-leader"))
 
         left_ns = max(1, call.deadline_ns - self._sim.now)
-        self._endpoint.call(self._group.addresses[leader], message, left_ns, done, lost)
+        self._endpoint.call(self._group.addresses[leader], message, left_ns, done, on_error)
 
-    def _forwarded(self, call: IncomingCall) -> None:
+    def _on_forward(self, call: IncomingCall) -> None:
         if not self.leads:
-            call.reply(failed(self.state.zxid, "no-leader"))
+            call.reply(make_error(self.state.zxid, "no-leader"))
             return
         self._propose(call.message.command, call.reply)
 

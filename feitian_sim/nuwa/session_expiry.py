@@ -32,7 +32,7 @@ class SessionExpiry:
         """Add ``by_ns`` to the timeout of each present session, until its next heartbeat."""
         self._extensions_ns = dict.fromkeys(self._timeouts, by_ns)
 
-    def opened(self, session: int, timeout_ns: int, now_ns: int) -> None:
+    def track(self, session: int, timeout_ns: int, now_ns: int) -> None:
         """Start tracking a session, or refresh it if its client repeated the open request."""
         if session not in self._timeouts:
             self._timeouts[session] = timeout_ns
@@ -40,7 +40,7 @@ class SessionExpiry:
             self._expect_pings(session)
         self.record_contact(session, now_ns)
 
-    def ended(self, session: int) -> None:
+    def forget(self, session: int) -> None:
         """Stop tracking a session that has ended."""
         self._timeouts.pop(session, None)
         self._last_seen_ns.pop(session, None)
@@ -76,7 +76,7 @@ class SessionExpiry:
         """How long the client has been silent towards this leader."""
         return now_ns - self._last_seen_ns[session]
 
-    def overdue(self, now_ns: int) -> list[int]:
+    def pop_expired(self, now_ns: int) -> list[int]:
         """Expired sessions, in the order in which they were opened."""
         over: dict[int, None] = {}
         while (due_ns := self.next_due_ns()) is not None and due_ns <= now_ns:

@@ -15,7 +15,7 @@ from typing import Any
 
 from feitian_sim.nuwa.commands import Command, Create, Delete, EndSession, Multi, OpenSession, Put
 from feitian_sim.nuwa.overlay_dict import OverlayDict
-from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.results import Answer, make_error
 from feitian_sim.nuwa.tree import Change, Tree
 
 #: Error for a command whose answer the client has already confirmed.
@@ -49,7 +49,7 @@ class Session:
         copy.answers.update(self.answers)
         return copy
 
-    def known(self, sequence: int) -> Answer | None:
+    def find_answer(self, sequence: int) -> Answer | None:
         """The answer already given to the command with this number."""
         return self.answers.get(sequence)
 
@@ -78,7 +78,7 @@ class NuwaState:
         self.zxid = index
         match command:
             case Command():
-                return self._command(command)
+                return self._apply_once(command)
             case OpenSession():
                 return self._open(command)
             case EndSession():
@@ -95,7 +95,7 @@ class NuwaState:
     def open_as(self, number: int, command: OpenSession) -> None:
         """Open a session with the given id. Sessions that already exist at time 0 have negative ids."""
         self._opened[command.nonce] = number
-        self.sessions[number] = self._session(number, command)
+        self.sessions[number] = self._make_session(number, command)
 
     def forget_answers(self) -> None:
         """Drop the cached answers to the commands that built the initial state."""
@@ -106,17 +106,17 @@ class NuwaState:
         number = self._opened.get(command.nonce)
         if number is None:
             number = self._opened[command.nonce] = self.zxid
-            self.sessions[number] = self._session(number, command)
+            self.sessions[number] = self._make_session(number, command)
         return Answer(self.zxid, number)
 
     @staticmethod
-    def _session(number: int, command: OpenSession) -> Session:
+    def _make_session(number: int, command: OpenSession) -> Session:
         return Session(number, command.owner, command.timeout_ns, subject=command.subject, nonce=command.nonce)
 
     def _end(self, command: EndSession) -> Answer:
         session = self.sessions.pop(command.session, None)
         if session is None:
-            return failed(self.zxid, "session-expired")
+            return make_error(self.zxid, "session-expired")
         for path in session.ephemerals:
             self.tree.remove(path, self.zxid)
         self._opened.pop(session.nonce, None)
@@ -124,15 +124,15 @@ class NuwaState:
 
     # Changes
 
-    def _command(self, command: Command) -> Answer:
+    def _apply_once(self, command: Command) -> Answer:
         session = self.sessions.get(command.session)
         if session is None:
-            return failed(self.zxid, "session-expired")
-        known = session.known(command.sequence)
+            return make_error(self.zxid, "session-expired")
+        known = session.find_answer(command.sequence)
         if known is not None:
             return known
         if command.sequence <= session.answered:
-            return failed(self.zxid, "bad-request", _FORGOTTEN)
+            return make_error(self.zxid, "bad-request", _FORGOTTEN)
         answer = self._change(command, session)
         session.remember(command.sequence, command.answered, answer)
         return answer
@@ -140,20 +140,20 @@ class NuwaState:
     def _change(self, command: Command, session: Session) -> Answer:
         change = command.change
         if not isinstance(change, Multi):
-            return self._one(change, session, command.at_ns)
+            return self._apply_change(change, session, command.at_ns)
         # All or nothing: try the changes first, on copies of the nodes that they touch.
         trial = NuwaState(self._limit)
         trial.zxid = self.zxid
         trial.tree.nodes, trial.sessions = OverlayDict(self.tree.nodes), OverlayDict(self.sessions)
-        answers = [trial._one(part, trial.sessions[session.number], command.at_ns) for part in change.changes]
+        answers = [trial._apply_change(part, trial.sessions[session.number], command.at_ns) for part in change.changes]
         wrong = next((answer for answer in answers if not answer.ok), None)
         if wrong is not None:
             return wrong
         for part in change.changes:
-            self._one(part, session, command.at_ns)
+            self._apply_change(part, session, command.at_ns)
         return Answer(self.zxid, tuple(answer.value for answer in answers))
 
-    def _one(self, change: Create | Put | Delete, session: Session, at_ns: int) -> Answer:
+    def _apply_change(self, change: Create | Put | Delete, session: Session, at_ns: int) -> Answer:
         match change:
             case Create():
                 answer = self.tree.create(change, session.owner, session.number, self.zxid, at_ns)

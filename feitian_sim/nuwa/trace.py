@@ -14,7 +14,7 @@ from feitian_sim.nuwa.state import NuwaState
 from feitian_sim.nuwa.tree import Tree
 
 
-def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandApplied:
+def describe_applied(server: int, slot: int, command: Any, answer: Answer) -> CommandApplied:
     """Build the ``CommandApplied`` fact for a command that a server has applied."""
     result = "" if answer.value is None else str(answer.value)
     match command:
@@ -25,19 +25,19 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
             reported = (0, 0, "end", "", "expired" if command.expired else "closed", -1, False, False)
             session = command.session
         case Command():
-            reported = (command.sequence, command.answered, *_reported(command.change))
+            reported = (command.sequence, command.answered, *_describe_change(command.change))
             session = command.session
         case _:
             raise TypeError(f"{type(command).__name__} is no command")
     return CommandApplied(server, slot, session, *reported, answer.error, result)
 
 
-def sent(session: int, sequence: int, change: Change) -> CommandSent:
+def describe_sent(session: int, sequence: int, change: Change) -> CommandSent:
     """Build the ``CommandSent`` fact for a change that a client requests."""
-    return CommandSent(session, sequence, *_reported(change))
+    return CommandSent(session, sequence, *_describe_change(change))
 
 
-def delivered(message: Write | Read, op: str, path: str, answer: Answer) -> AnswerDelivered:
+def describe_delivered(message: Write | Read, op: str, path: str, answer: Answer) -> AnswerDelivered:
     """Build the ``AnswerDelivered`` fact for the answer that ends a client's operation."""
     value = answer.value
     if isinstance(message, Write):
@@ -54,7 +54,7 @@ def delivered(message: Write | Read, op: str, path: str, answer: Answer) -> Answ
     return AnswerDelivered(message.session, number, op, path, answer.zxid, answer.error, result)
 
 
-def _reported(change: Change) -> tuple[str, str, str, int, bool, bool]:
+def _describe_change(change: Change) -> tuple[str, str, str, int, bool, bool]:
     match change:
         case Create():
             return "create", change.path, change.value.hex(), -1, change.ephemeral, change.sequential
@@ -63,7 +63,7 @@ def _reported(change: Change) -> tuple[str, str, str, int, bool, bool]:
         case Delete():
             return "delete", change.path, "", change.version, False, False
         case Multi():
-            texts = (" ".join(map(str, _reported(part))) for part in change.changes)
+            texts = (" ".join(map(str, _describe_change(part))) for part in change.changes)
             return "multi", "", ";".join(texts), -1, False, False
 
 

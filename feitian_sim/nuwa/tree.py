@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import ROOT, failure_reason, is_directory, parent_of, sibling
-from feitian_sim.nuwa.results import Answer, Stat, failed
+from feitian_sim.nuwa.paths import ROOT, failure_reason, is_directory, parent_of, toggle_slash
+from feitian_sim.nuwa.results import Answer, Stat, make_error
 
 _SEQUENCE_DIGITS = 10
 
@@ -74,16 +74,16 @@ class Tree:
         """A file's value."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         if is_directory(path):
-            return failed(zxid, "is-directory", path)
+            return make_error(zxid, "is-directory", path)
         return Answer(zxid, node.value)
 
     def stat(self, path: str, zxid: int) -> Answer:
         """A node's properties."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         return Answer(zxid, self._stat(node))
 
     @staticmethod
@@ -103,9 +103,9 @@ class Tree:
         """The names in a directory, sorted."""
         node = self.nodes.get(path)
         if node is None:
-            return failed(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
+            return make_error(zxid, "bad-path" if failure_reason(path) else "no-node", failure_reason(path) or path)
         if not is_directory(path):
-            return failed(zxid, "bad-request", f"{path} is a file: it has no names in it")
+            return make_error(zxid, "bad-request", f"{path} is a file: it has no names in it")
         return Answer(zxid, tuple(sorted(node.children)))
 
     # Changing
@@ -122,11 +122,11 @@ class Tree:
             return "is-directory", f"{path} is a directory: it has no value and belongs to no session"
         parent = self.nodes.get(parent_of(path))
         if parent is None:
-            above = sibling(parent_of(path))
+            above = toggle_slash(parent_of(path))
             if above in self.nodes:
                 return "ephemeral-parent" if self.nodes[above].session else "no-parent", f"{above} is a file"
             return "no-parent", f"{parent_of(path)} is not there"
-        if not change.sequential and (path in self.nodes or sibling(path) in self.nodes):
+        if not change.sequential and (path in self.nodes or toggle_slash(path) in self.nodes):
             return "exists", path
         return "", ""
 
@@ -134,26 +134,26 @@ class Tree:
         """Create a node. The answer's value is its path."""
         error, text = self.create_rejection_reason(change)
         if error:
-            return failed(zxid, error, text)
+            return make_error(zxid, error, text)
         parent = self.nodes[parent_of(change.path)]
         path = change.path
         if change.sequential:
-            path = self._next_name(parent, path)
+            path = self._allocate_name(parent, path)
         owner = session if change.ephemeral else 0
         self.nodes[path] = Node(creator, owner, zxid, at_ns, zxid, at_ns, change.value, children_zxid=zxid)
         self.size_bytes += len(path) + len(change.value)
-        self._renamed_in(path, zxid)
+        self._record_children_change(path, zxid)
         parent.children[path[len(parent_of(path)) :]] = None
         self.changes.append(Change(path, "created", zxid))
         return Answer(zxid, path)
 
-    def _next_name(self, parent: Node, path: str) -> str:
+    def _allocate_name(self, parent: Node, path: str) -> str:
         """Return ``path`` with the directory's next sequence number appended, skipping names that already exist."""
         while True:
             number = f"{parent.sequence:0{_SEQUENCE_DIGITS}d}"
             parent.sequence += 1
             named = f"{path[:-1]}{number}/" if is_directory(path) else path + number
-            if named not in self.nodes and sibling(named) not in self.nodes:
+            if named not in self.nodes and toggle_slash(named) not in self.nodes:
                 return named
 
     def put(self, change: Put, zxid: int, at_ns: int) -> Answer:
@@ -161,13 +161,13 @@ class Tree:
         node = self.nodes.get(change.path)
         if node is None:
             bad = failure_reason(change.path)
-            return failed(zxid, "bad-path" if bad else "no-node", bad or change.path)
+            return make_error(zxid, "bad-path" if bad else "no-node", bad or change.path)
         if is_directory(change.path):
-            return failed(zxid, "is-directory", change.path)
+            return make_error(zxid, "is-directory", change.path)
         if len(change.value) > self._limit:
-            return failed(zxid, "too-large", f"{len(change.value)} bytes, {self._limit} is the most")
+            return make_error(zxid, "too-large", f"{len(change.value)} bytes, {self._limit} is the most")
         if change.version >= 0 and change.version != node.version:
-            return failed(zxid, "bad-version", f"{change.path} has version {node.version}, not {change.version}")
+            return make_error(zxid, "bad-version", f"{change.path} has version {node.version}, not {change.version}")
         self.size_bytes += len(change.value) - len(node.value)
         node.value = change.value
         node.version += 1
@@ -181,11 +181,11 @@ class Tree:
         node = self.nodes.get(path)
         if node is None or path == ROOT:
             bad = failure_reason(path) or ("the root stays" if path == ROOT else "")
-            return failed(zxid, "bad-path" if bad else "no-node", bad or path)
+            return make_error(zxid, "bad-path" if bad else "no-node", bad or path)
         if node.children:
-            return failed(zxid, "not-empty", path)
+            return make_error(zxid, "not-empty", path)
         if change.version >= 0 and change.version != node.version:
-            return failed(zxid, "bad-version", f"{path} has version {node.version}, not {change.version}")
+            return make_error(zxid, "bad-version", f"{path} has version {node.version}, not {change.version}")
         self.remove(path, zxid)
         return Answer(zxid)
 
@@ -195,10 +195,10 @@ class Tree:
         self.size_bytes -= len(path) + len(node.value)
         parent = parent_of(path)
         del self.nodes[parent].children[path[len(parent) :]]
-        self._renamed_in(path, zxid)
+        self._record_children_change(path, zxid)
         self.changes.append(Change(path, "deleted", zxid))
 
-    def _renamed_in(self, path: str, zxid: int) -> None:
+    def _record_children_change(self, path: str, zxid: int) -> None:
         parent = parent_of(path)
         self.nodes[parent].children_zxid = zxid
         self.changes.append(Change(parent, "children", zxid))

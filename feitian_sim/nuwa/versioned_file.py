@@ -24,7 +24,7 @@ class VersionedFile:
     def read(self, done: Done) -> None:
         """Read the present content; the error is ``no-node`` when there is no file."""
 
-        def found(answer: Answer) -> None:
+        def on_stat(answer: Answer) -> None:
             # Read the version before the content: a concurrent write then makes the next write fail, and is not lost.
             self._version = answer.value.version if answer.ok else None
             if answer.ok:
@@ -32,17 +32,17 @@ class VersionedFile:
             else:
                 done(answer)
 
-        self._client.read("stat", self._path, found, fresh=True)
+        self._client.read("stat", self._path, on_stat, fresh=True)
 
     def write(self, content: bytes, done: Done) -> None:
         """Write the content, creating the file if needed. Fails if another writer has changed the file meanwhile."""
 
-        def written(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             if answer.ok:
                 self._version = 0 if self._version is None else answer.value
             done(answer)
 
         if self._version is None:
-            self._client.create(self._path, content, written)
+            self._client.create(self._path, content, on_written)
         else:
-            self._client.put(self._path, content, written, version=self._version)
+            self._client.put(self._path, content, on_written, version=self._version)

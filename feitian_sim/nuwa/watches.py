@@ -42,7 +42,7 @@ class WatchProgress:
         # Paths of the last slot that an earlier server has reported.
         self._again: dict[str, None] = {}
 
-    def up_to(self, zxid: int) -> None:
+    def advance_to(self, zxid: int) -> None:
         """Record that the client has seen all changes up to slot ``zxid``."""
         self.since_zxid = max(self.since_zxid, zxid)
 
@@ -55,7 +55,7 @@ class WatchProgress:
         if zxid <= self.since_zxid or zxid < self._last_zxid:
             return False
         if zxid > self._last_zxid:
-            self.up_to(self._last_zxid)
+            self.advance_to(self._last_zxid)
             self._last_zxid, self._last_paths, self._again = zxid, {}, {}
         elif path in self._again:
             return False
@@ -97,19 +97,19 @@ class WatchTable:
         for watch in list(self._by_client.get(client, ())):
             self.remove(watch)
 
-    def fired_by(self, change: Change) -> list[Watch]:
+    def fire(self, change: Change) -> list[Watch]:
         """The watches fired by a change, in order of registration. One-time watches are removed."""
         what: What = "names" if change.kind == "children" else "node"
         fired = list(self._watches.get((change.path, what), ()))
         for watch in fired:
             self.remove(watch)
         if change.kind != "children":
-            for directory in _above(change.path):
+            for directory in _list_ancestors(change.path):
                 fired += self._watches.get((directory, "below"), ())
         return fired
 
 
-def _above(path: str) -> Iterator[str]:
+def _list_ancestors(path: str) -> Iterator[str]:
     """The directories above a path, the root first."""
     position = path.find("/")
     while 0 <= position < len(path) - 1:

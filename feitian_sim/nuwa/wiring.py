@@ -71,7 +71,7 @@ class NuwaCell:
         datacenter.on_change(self.elision.review)
         kuafu.on_loss.append(self.elision.resume)
         #: The process of each server, by its number; those that were replaced stay in the list.
-        self.daemons = [self._daemon(server) for server in self.servers]
+        self.daemons = [self._make_daemon(server) for server in self.servers]
         # The state at time 0, which `prepare` fills.
         self._origin = NuwaState(config.value_limit)
         self._prepared = 0
@@ -92,7 +92,7 @@ class NuwaCell:
                 self.agent(machine)
         sim.final_probes.append(self._emit_abandoned)
 
-    def _daemon(self, server: NuwaServer) -> Daemon:
+    def _make_daemon(self, server: NuwaServer) -> Daemon:
         server.on_turn = self.elision.review
         server.on_doubt = self.elision.doubt
         server.heartbeats_ns = self.servers[0].heartbeats_ns
@@ -128,7 +128,7 @@ class NuwaCell:
         self.group.admit(number, server.address, machine.zone)
         server.origin = self.servers[0].origin
         self.servers.append(server)
-        self.daemons.append(self._daemon(server))
+        self.daemons.append(self._make_daemon(server))
         return self.daemons[-1]
 
     def operator(self, endpoint: Endpoint) -> NuwaOperator:
@@ -152,7 +152,7 @@ class NuwaCell:
         """
         return self.leader or max(self.servers, key=lambda server: server.state.zxid)
 
-    def listed(self, service: str) -> list[str]:
+    def list_addresses(self, service: str) -> list[str]:
         """The addresses that are registered under the name of a service."""
         nodes, directory = self.most_advanced.state.tree.nodes, directory_of(service)
         names = nodes[directory].children if directory in nodes else ()
@@ -186,7 +186,7 @@ class NuwaCell:
 
     # Before time 0
 
-    def _slot(self) -> int:
+    def _allocate_slot(self) -> int:
         # Slots before the first leader's own: the log starts with them applied.
         self._prepared += 1
         return self._prepared
@@ -202,13 +202,13 @@ class NuwaCell:
 
     def make(self, path: str, value: bytes = b"") -> None:
         """Preload a file or directory, as existing before time 0. Raises ScenarioError if its value is too large."""
-        session = self._session("the beginning", self.config.session)
-        self._apply(Command(session, self._slot(), 0, Create(path, value), 0))
+        session = self._open_initial_session("the beginning", self.config.session)
+        self._apply(Command(session, self._allocate_slot(), 0, Create(path, value), 0))
         del self._origin.sessions[session]
 
-    def _session(self, owner: str, timeout_ns: int, subject: str = "") -> int:
+    def _open_initial_session(self, owner: str, timeout_ns: int, subject: str = "") -> int:
         # Preloaded sessions have negative numbers, which cannot collide with slots.
-        number = -self._slot()
+        number = -self._allocate_slot()
         self._origin.zxid = number
         self._origin.open_as(number, OpenSession(owner, f"before {number}", timeout_ns, subject))
         return number
@@ -221,12 +221,12 @@ class NuwaCell:
         if self.started:
             client.open(noop)
             return
-        client.session = self._session(client.name, client.timeout_ns, client.subject)
+        client.session = self._open_initial_session(client.name, client.timeout_ns, client.subject)
         self._old_clients.append(client)
 
     def make_ephemeral(self, session: int, path: str, value: bytes, *, sequential: bool = False) -> str:
         """Preload an ephemeral file of a preloaded session; returns its path."""
-        return str(self._apply(Command(session, self._slot(), 0, Create(path, value, True, sequential), 0)))
+        return str(self._apply(Command(session, self._allocate_slot(), 0, Create(path, value, True, sequential), 0)))
 
     def start(self) -> None:
         """Start the servers with the prepared state."""

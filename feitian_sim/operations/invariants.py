@@ -63,69 +63,69 @@ class OperationsEnd(EventualInvariant):
     # Operations and their steps
 
     @on("operations.requested")
-    def _requested(self, now_ns: int, fact: facts.OperationRequested) -> None:
+    def _on_operation_requested(self, now_ns: int, fact: facts.OperationRequested) -> None:
         self._operations[fact.machine] = _Operation(fact.action)
 
     @on("pangu.operation_rejected")
-    def _rejected(self, now_ns: int, fact: pangu_move_facts.OperationRejected) -> None:
+    def _on_operation_rejected(self, now_ns: int, fact: pangu_move_facts.OperationRejected) -> None:
         self._operations.pop(fact.server, None)
 
-    def _of(self, machine: str) -> _Operation:
+    def _get_operation(self, machine: str) -> _Operation:
         """Return the operation on a machine, or a throwaway placeholder if there is none."""
         return self._operations.get(machine) or _Operation("")
 
     @on("pangu.move")
-    def _moved(self, now_ns: int, fact: pangu_move_facts.ReplicaMoved) -> None:
-        self._of(fact.source).steps += 1
+    def _on_replica_moved(self, now_ns: int, fact: pangu_move_facts.ReplicaMoved) -> None:
+        self._get_operation(fact.source).steps += 1
 
     @on("dayu.installed")
-    def _installed(self, now_ns: int, fact: dayu_facts.Installed) -> None:
-        self._of(fact.machine).steps += not fact.error
+    def _on_installed(self, now_ns: int, fact: dayu_facts.Installed) -> None:
+        self._get_operation(fact.machine).steps += not fact.error
 
     @on("pangu.drain_blocked")
-    def _blocked(self, now_ns: int, fact: pangu_move_facts.DrainBlocked) -> None:
-        self._of(fact.server).is_blocked = True
+    def _on_drain_blocked(self, now_ns: int, fact: pangu_move_facts.DrainBlocked) -> None:
+        self._get_operation(fact.server).is_blocked = True
 
     @on("pangu.drained")
-    def _drained(self, now_ns: int, fact: pangu_move_facts.ServerDrained) -> None:
-        self._of(fact.server).has_no_data = True
+    def _on_server_drained(self, now_ns: int, fact: pangu_move_facts.ServerDrained) -> None:
+        self._get_operation(fact.server).has_no_data = True
 
     @on("fuxi.machine_drained")
-    def _idle(self, now_ns: int, fact: fuxi_facts.MachineDrained) -> None:
-        self._of(fact.machine).has_no_work = True
+    def _on_machine_drained(self, now_ns: int, fact: fuxi_facts.MachineDrained) -> None:
+        self._get_operation(fact.machine).has_no_work = True
 
     # The machines
 
     @on("hardware.machine_switched_off")
-    def _switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
         self._off[fact.machine] = None
 
     @on("hardware.machine_switched_on")
-    def _switched_on(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
+    def _on_machine_switched_on(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
         self._off.pop(fact.machine, None)
 
     @on("hardware.disk_use")
-    def _used(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
+    def _on_disk_use(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         self._full[fact.machine] = fact.used_bytes > _FULL_RATIO * fact.capacity_bytes
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: fuxi_facts.ProcessStarted) -> None:
+    def _on_process_started(self, now_ns: int, fact: fuxi_facts.ProcessStarted) -> None:
         self._processes[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: fuxi_facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: fuxi_facts.ProcessEnded) -> None:
         self._processes.pop(name_of(fact), None)
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._processes = {name: None for name in self._processes if name[0] != fact.machine}
 
     @on("fuxi.machines_status")
-    def _of_fuxi(self, now_ns: int, fact: fuxi_trace_facts.MachinesStatus) -> None:
+    def _on_machines_status(self, now_ns: int, fact: fuxi_trace_facts.MachinesStatus) -> None:
         self._drain_ns, self._closed = fact.drain_ns, fact.drained.split()
 
     @on("pangu.drain_status")
-    def _of_pangu(self, now_ns: int, fact: pangu_trace_facts.DrainStatus) -> None:
+    def _on_drain_status(self, now_ns: int, fact: pangu_trace_facts.DrainStatus) -> None:
         self._linger_ns, self._width = fact.linger_ns, fact.width
 
     # Evaluation
@@ -178,13 +178,17 @@ class OperationsEnd(EventualInvariant):
 
     def _has_place(self) -> bool:
         """Return whether the remaining healthy servers have free space in enough racks for a chunk or stripe."""
-        staying = [machine for machine in self.core.running(_CHUNK_SERVER) if self._of(machine).action in ("", "add")]
+        staying = [
+            machine
+            for machine in self.core.list_running(_CHUNK_SERVER)
+            if self._get_operation(machine).action in ("", "add")
+        ]
         return len({machine.partition("/")[0] for machine in staying if not self._full.get(machine)}) >= self._width
 
     @on("pangu.chunk_status")
-    def _on_report(self, now_ns: int, fact: pangu_facts.ChunkStatus) -> None:
+    def _on_chunk_status(self, now_ns: int, fact: pangu_facts.ChunkStatus) -> None:
         for machine in fact.believed.split():
-            operation = self._of(machine)
+            operation = self._get_operation(machine)
             if operation.action != "add" and operation.has_no_data and machine in fact.holders.split():
                 self.violate(
                     now_ns, f"{machine} was reported as drained, and chunk {fact.chunk} still has a replica there"

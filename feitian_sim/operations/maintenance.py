@@ -47,16 +47,16 @@ class Maintenance:
             if config.stop is not None and self._sim.now > config.stop:
                 self._sim.emit(LoadComplete(self.name, self._sim.now))
                 return
-            yield from self._maintain(self._drawn())
+            yield from self._maintain(self._draw_daemon())
 
-    def _drawn(self) -> Daemon:
+    def _draw_daemon(self) -> Daemon:
         """Pick a random process of the role. If the role has a leader, pick the leader half of the time."""
         any_one, leader = self._draws.choice(self._daemons), self._leader() if self._draws.integer(2) else None
         return next((daemon for daemon in self._daemons if daemon.machine.name == leader), any_one)
 
     def _maintain(self, daemon: Daemon) -> Steps:
         self._sim.trace(VacatingStarted, daemon.role, daemon.machine.name)
-        yield self._order(daemon, is_back=False)
+        yield self._send_command(daemon, is_back=False)
         self._sim.trace(VacatingEnded, daemon.role, daemon.machine.name)
         yield self._sim.timeout(self.config.duration.sample(self._draws))
         # The restart ends no fault: a process that is dead or paused stays so.
@@ -65,9 +65,9 @@ class Maintenance:
         if daemon.alive:
             daemon.kill()
             daemon.start()
-        yield self._order(daemon, is_back=True)
+        yield self._send_command(daemon, is_back=True)
 
-    def _order(self, daemon: Daemon, *, is_back: bool) -> CallEvent:
+    def _send_command(self, daemon: Daemon, *, is_back: bool) -> CallEvent:
         done = CallEvent(self._sim)
         self._vacate(daemon.machine.name, is_back, partial(done.arrived, None))
         return done

@@ -56,7 +56,7 @@ def absent_at_start(found: Sequence[PlannedOperation]) -> tuple[str, ...]:
     return tuple(machine for machine, action in first.items() if action == "add")
 
 
-def added_later(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
+def list_added_machines(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
     """Machines that are or may be absent at the start: the candidates of a ``machine-add``."""
     found = [
         PlannedOperation(
@@ -97,7 +97,9 @@ def check_operation(
     return []
 
 
-def removed_servers(operations: Sequence[Operation], where: Places, role: str, needed: int) -> Iterator[tuple[int, str]]:
+def find_excess_removal(
+    operations: Sequence[Operation], where: Places, role: str, needed: int
+) -> Iterator[tuple[int, str]]:
     """Yield the position and the error of the first decommission that leaves fewer than ``needed`` machines of a role.
 
     Operations accumulate in order of time. A target that draws its machines is checked by its worst draw, so that the
@@ -135,7 +137,7 @@ def racks_left(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Count the machines and racks that still accept replicas once all drains have started."""
-    return _without(
+    return _count_without(
         [operation for operation in operations if getattr(operation, "kind", "") != "machine-add"], cluster, roles
     )
 
@@ -144,12 +146,12 @@ def machines_at_first(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that exist before any machine is added."""
-    return _without(
+    return _count_without(
         [operation for operation in operations if getattr(operation, "kind", "") == "machine-add"], cluster, roles
     )
 
 
-def _without(
+def _count_without(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that none of these operations selects."""

@@ -35,7 +35,7 @@ from feitian_sim.runtime.subsystem import (
     log_window,
     one_per_rack,
     quorum_choice,
-    resolved,
+    resolve_reference,
 )
 from feitian_sim.runtime.summary import SummaryRow, if_positive, loss
 from feitian_sim.workloads.metrics import TRACE_METRICS
@@ -50,7 +50,7 @@ def _build(
     """Build the explicit cell, or start the batched one on the layout that the platform has placed."""
     if start_batched is not None:
         return start_batched()
-    return resolved("feitian_sim.pangu.wiring:PanguCell")(context, config, **options)
+    return resolve_reference("feitian_sim.pangu.wiring:PanguCell")(context, config, **options)
 
 
 PANGU = Subsystem(

@@ -282,8 +282,8 @@ class MembersChangeByOne(KnowsMembers):
     remedy = "add nuwa.commands, or let disks be lost (check.budget.disk_loss_probability)"
 
     @on("replog.members_changed")
-    def _changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
-        super()._changed(now_ns, fact)
+    def _on_members_changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
+        super()._on_members_changed(now_ns, fact)
         self.evaluated += 1
         members, known = members_in(fact), self.memberships[fact.group][fact.slot]
         if known != members:

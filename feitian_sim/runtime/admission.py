@@ -1,7 +1,7 @@
 """Admission control: which of the requests that wait for a server's threads are served, and in which order.
 
 :class:`AdmissionQueue` decides, without a clock. :class:`Admission` puts it in front of a number of threads, and
-:func:`admitted` in front of the RPC handlers of a server that has no threads of its own.
+:func:`make_admission` in front of the RPC handlers of a server that has no threads of its own.
 
 CoDel and adaptive LIFO follow Maurer, "Fail at Scale", ACM Queue 13(8), 2015. That is the form of CoDel for servers: the
 slowly rising drop rate of RFC 8289 relies on senders that back off as TCP does.
@@ -58,7 +58,7 @@ class CodelConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _target_within_interval(self) -> Self:
+    def _check_target(self) -> Self:
         if self.target > self.interval:
             raise ValueError("target is longer than interval: shorten target, or set interval to about 20 times target")
         return self
@@ -204,7 +204,7 @@ class AdmissionQueue(Generic[Item]):
             request = self._take(among, now_ns)
             if fits is not None:
                 self.waiting.remove(request)
-            reason = self._overdue(request, now_ns)
+            reason = self._find_drop_reason(request, now_ns)
             # The last request is served whatever the prediction: the thread would idle, and a prediction that is
             # too high would never be corrected.
             if reason is None and self.predicts and among and self._will_miss(request, now_ns):
@@ -247,13 +247,13 @@ class AdmissionQueue(Generic[Item]):
     def _sweep(self, now_ns: int) -> None:
         """Drop overdue requests from the old end of the queue."""
         waiting = self.waiting
-        while waiting and (reason := self._overdue(waiting[0], now_ns)) is not None:
+        while waiting and (reason := self._find_drop_reason(waiting[0], now_ns)) is not None:
             request = waiting.popleft()
             self._drop(request.item, reason)
         if not waiting:
             self._empty_ns = now_ns
 
-    def _overdue(self, request: Waiting[Item], now_ns: int) -> Reason | None:
+    def _find_drop_reason(self, request: Waiting[Item], now_ns: int) -> Reason | None:
         if request.deadline_ns <= now_ns and self._config.drop_expired != "never":
             return "expired"
         return "codel" if request.codel_ns < now_ns else None
@@ -273,7 +273,7 @@ class AdmissionQueue(Generic[Item]):
 class Admission(Generic[Item]):
     """``threads`` threads behind an admission queue. Each request gets ``start(item)`` or ``reject(item, reason)``.
 
-    The server calls :meth:`done` once for each started request. ``meter`` follows the number of busy threads.
+    The server calls :meth:`finish` once for each started request. ``meter`` follows the number of busy threads.
     """
 
     def __init__(
@@ -301,7 +301,7 @@ class Admission(Generic[Item]):
         else:
             self.queue.push(item, self._sim.now, deadline_ns, kind)
 
-    def done(self, started_ns: int, kind: object = None) -> None:
+    def finish(self, started_ns: int, kind: object = None) -> None:
         """Free the thread of a request whose service began at ``started_ns``, and start the next request."""
         queue, now_ns = self.queue, self._sim.now
         self._change_busy(-1)
@@ -376,7 +376,7 @@ class HandlerAdmission:
         self._endpoint.allow_again(call)
 
 
-def admitted(
+def make_admission(
     endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler, resource_type: str = ""
 ) -> Callable[[Handler], Handler]:
     """Return a :class:`HandlerAdmission`; without a config, a decorator that does nothing."""

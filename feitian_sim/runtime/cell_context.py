@@ -14,7 +14,7 @@ from feitian_sim.paxos import Quorums
 from feitian_sim.runtime.health import Condition, inspect_roles
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.roster import KnownRoster, Roster
-from feitian_sim.runtime.subsystem import Layout, Subsystem, resolved
+from feitian_sim.runtime.subsystem import Layout, Subsystem, resolve_reference
 
 T = TypeVar("T")
 #: ``vacate(operator, machine, is_back, done)``: drain a machine's process, or return it to service; then call ``done``.
@@ -104,7 +104,7 @@ class CellContext:
         for role in subsystem.quorums:
             zones = [machine.zone for machine in self._machines[role]]
             self.quorums[role] = Quorums(self.policy(f"{subsystem.name}.log.quorums"), zones)
-        cell = resolved(subsystem.build)(self, config, **options)
+        cell = resolve_reference(subsystem.build)(self, config, **options)
         self.cells[type(cell)] = self._cell_of[subsystem.name] = cell
         hosted, self._hosted = self._hosted, []
         for daemon in hosted:
@@ -114,13 +114,13 @@ class CellContext:
     def inspect_health(self) -> Iterator[tuple[str, Condition]]:
         """Yield the current conditions of health, each with the name of its subsystem."""
         for name, subsystem in self.subsystems.items():
-            for condition in (*inspect_roles(self, subsystem), *resolved(subsystem.health)(self._cell_of[name])):
+            for condition in (*inspect_roles(self, subsystem), *resolve_reference(subsystem.health)(self._cell_of[name])):
                 yield name, condition
 
     def measure_cost(self) -> Iterator[tuple[str, int]]:
         """Yield the name and current value of the subsystems' gauges of cost."""
         for name, subsystem in self.subsystems.items():
-            yield from resolved(subsystem.cost)(self._cell_of[name]).items()
+            yield from resolve_reference(subsystem.cost)(self._cell_of[name]).items()
 
     # For builders
 
@@ -181,7 +181,7 @@ class CellContext:
         self.daemons.append(daemon)
         self._hosted.append(daemon)
 
-    def installed_later(self, daemon: Daemon) -> None:
+    def on_daemon_installed(self, daemon: Daemon) -> None:
         """Register a process that is installed during the run as a fault target."""
         for installed in self.on_installed:
             installed(daemon)

@@ -33,11 +33,11 @@ class CommandQueue:
 
     def _send(self) -> None:
         call, on_reply, on_denied = self._commands[0]
-        answered = partial(self._ended, on_reply)
-        denied = None if on_denied is None else partial(self._ended, on_denied)
+        answered = partial(self._on_command_ended, on_reply)
+        denied = None if on_denied is None else partial(self._on_command_ended, on_denied)
         send_until_answered(self._owner, call, self._retry_ns, answered, on_denied=denied)
 
-    def _ended(self, then: Callable[[Any], object], result: Any) -> None:
+    def _on_command_ended(self, then: Callable[[Any], object], result: Any) -> None:
         then(result)
         self._commands.popleft()
         if self._commands:

@@ -49,7 +49,7 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     if config.changes_members:
         machine, owner = context.datacenter.client_machines[0], context.sim.owner("nuwa.operator")
         endpoint = context.kuafu.endpoint(owner, machine, _OPERATOR_PORT, context.identities.operator())
-        changes = MemberChanges(nuwa, context.datacenter.machines, endpoint, config, context.installed_later)
+        changes = MemberChanges(nuwa, context.datacenter.machines, endpoint, config, context.on_daemon_installed)
         context.at_start.append(changes.start)
     return nuwa
 

@@ -34,7 +34,7 @@ class DrainCommands:
         def attempt(on_reply: OnReply, on_error: OnError) -> None:
             self._attempt(operator, machine, self._is_back[key], on_reply, on_error)
 
-        def answered(_: object) -> None:
+        def on_answer(_: object) -> None:
             if is_back and self._is_back[key]:
                 self._drained.pop(key, None)
             done()
@@ -42,7 +42,7 @@ class DrainCommands:
         self._is_back[key] = is_back
         self._drained[key] = None
         operator.sim.trace(CommandIssued, *_describe(self._role, machine, operator.address, is_back))
-        send_until_answered(operator.owner, attempt, SECOND, answered)
+        send_until_answered(operator.owner, attempt, SECOND, on_answer)
 
     @property
     def machines(self) -> list[str]:

@@ -48,33 +48,33 @@ class ElectedServer(ABC, Generic[Term]):
     ) -> None:
         """Register ``handler(term, call)`` for permitted ``message_class`` requests that reach the leader."""
 
-        def served(call: IncomingCall) -> None:
+        def handle(call: IncomingCall) -> None:
             if self.term is None:
                 call.fail(self._rejection_reason)
             else:
                 handler(self.term, call)
 
-        self.process.serve(message_class, served, need, once=once)
+        self.process.serve(message_class, handle, need, once=once)
 
     # The election
 
     def _join_election(self) -> None:
         self._elected_ns = -1
         self._candidacy: Candidacy = self._election.join_election(
-            self.process.owner, self.process.endpoint, self._was_elected, self._was_deposed
+            self.process.owner, self.process.endpoint, self._take_leadership, self._drop_leadership
         )
         if self._candidacy.is_leader:
-            self._was_elected()
+            self._take_leadership()
 
-    def _was_elected(self) -> None:
+    def _take_leadership(self) -> None:
         self._elected_ns = self.machine.sim.now
         self._terms = (self._terms + 1) % _TERMS
-        self.elected()
+        self.on_elected()
 
-    def _was_deposed(self) -> None:
+    def _drop_leadership(self) -> None:
         self._elected_ns = -1
         self.end_term()
-        self.deposed()
+        self.on_deposed()
 
     @property
     def is_elected(self) -> bool:
@@ -109,7 +109,7 @@ class ElectedServer(ABC, Generic[Term]):
         """Pass the content of ``file`` to ``then``, unless this term has ended. Step down if it cannot be read."""
         epoch = self.epoch
 
-        def answered(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             if not self.is_elected or self.epoch != epoch:
                 return
             if answer.ok:
@@ -117,7 +117,7 @@ class ElectedServer(ABC, Generic[Term]):
             else:
                 self.step_down()
 
-        file.read(answered)
+        file.read(on_answer)
 
     def announce(self) -> None:
         """Register this server as the leader, so that every machine can find it and send it requests."""
@@ -125,23 +125,23 @@ class ElectedServer(ABC, Generic[Term]):
 
     def step_down(self) -> None:
         """Give up the leadership and rejoin the election at the back of the queue."""
-        self._was_deposed()
+        self._drop_leadership()
         self._candidacy.step_down()
 
     def end_term(self) -> None:
         """Stop serving."""
         term, self.term = self.term, None
         if term is not None:
-            self.ended(term)
+            self.on_term_ended(term)
 
     # What each service does
 
     @abstractmethod
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Handle winning the election: recover the state, set :attr:`term`, then call :meth:`announce`."""
 
-    def deposed(self) -> None:
+    def on_deposed(self) -> None:
         """Handle losing the leadership: stop any remaining leader-only work, as another server may be elected."""
 
-    def ended(self, term: Term) -> None:
+    def on_term_ended(self, term: Term) -> None:
         """End the in-flight work of ``term`` after the server was deposed or died."""

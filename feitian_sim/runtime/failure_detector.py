@@ -161,7 +161,7 @@ class FailureDetector:
         self._elided[server] = elided
         self._is_fresh = False
 
-    def silent(self, now_ns: int) -> list[int]:
+    def pop_timed_out(self, now_ns: int) -> list[int]:
         """Return the servers that have newly timed out, in ascending order.
 
         A server is not returned again until after its next heartbeat.

@@ -82,7 +82,7 @@ class BeatingServer(Protocol):
         ...
 
     def beat(self) -> None:
-        """Send one explicit heartbeat; its answer calls :meth:`Heartbeats.answered`."""
+        """Send one explicit heartbeat; its answer calls :meth:`Heartbeats.on_acknowledged`."""
         ...
 
     def reaches_leader(self) -> bool:
@@ -139,7 +139,7 @@ class Heartbeats:
             self._sim.starts(self._times.silence_of(server.name))
         self._materialise(server.name)
 
-    def answered(self, server: BeatingServer) -> None:
+    def on_acknowledged(self, server: BeatingServer) -> None:
         """Handle the leader's acknowledgement of a server: elide further heartbeats if they cannot be lost."""
         if self._elide and server.alive and server.reaches_leader():
             timer = self._timers.pop(server.name, None)

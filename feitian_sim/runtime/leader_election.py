@@ -52,21 +52,23 @@ class Candidacy:
         election = self._election
         name = f"{election.service}@{machine.name}"
         self.client: NuwaClient = self._cell.client(self._owner, machine, name, timeout_ns=election.session_ns)
-        self.candidate = Candidate(self._sim, self._owner, self.client, election.directory, self._elected, self._deposed)
+        self.candidate = Candidate(
+            self._sim, self._owner, self.client, election.directory, self._on_election_won, self._on_leadership_lost
+        )
         self._registration = Registration(self.client, election.service, _entry_of(machine), self._endpoint.address)
-        self.client.on_session_end.append(self._session_expired)
+        self.client.on_session_end.append(self._on_session_expired)
 
-    def _elected(self, _: int) -> None:
+    def _on_election_won(self, _: int) -> None:
         # A paused predecessor has not yet learned that it is deposed.
         vacancy = self._election.vacancy
         vacancy.left(vacancy.holder)
         self._on_elected()
 
-    def _deposed(self) -> None:
+    def _on_leadership_lost(self) -> None:
         self._election.vacancy.left(self)
         self._on_deposed()
 
-    def _session_expired(self) -> None:
+    def _on_session_expired(self) -> None:
         """Rejoin the election with a new session after the old one expired, if the process is alive."""
         if self._owner.alive:
             self._join()
@@ -194,7 +196,7 @@ class LeaderElection:
         resolver = self._cell.agent(machine).resolver
         if not self._cell.started:
             # Only before the start: later, no server would know this pre-set watch, so it would never fire.
-            resolver.know(self.service, self._first_addresses)
+            resolver.preload(self.service, self._first_addresses)
         return LeaderDirectory(resolver, self.service)
 
     def _enter_before_start(self, candidacy: Candidacy, endpoint: Endpoint) -> None:

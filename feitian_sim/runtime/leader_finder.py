@@ -45,12 +45,12 @@ class LeaderFinder:
             self._endpoint.owner.call_later(0, on_error, CallError("refused", "", "no master is known"))
             return
 
-        def failed(error: CallError) -> None:
+        def on_call_failed(error: CallError) -> None:
             if address == self.address:
                 self._directory.report_silent(address)
             on_error(error)
 
-        self._endpoint.call(address, message, deadline_ns, on_reply, failed)
+        self._endpoint.call(address, message, deadline_ns, on_reply, on_call_failed)
 
     def _learn(self, address: str) -> None:
         self.is_resolved = True

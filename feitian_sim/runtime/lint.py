@@ -114,7 +114,7 @@ def in_order(problems: Iterable[Problem]) -> tuple[Problem, ...]:
     return tuple(sorted(set(problems)))
 
 
-def dotted(path: KeyPath) -> str:
+def format_key_path(path: KeyPath) -> str:
     """Format a key path as text: ``("faults", 0, "target")`` becomes ``faults[0].target``."""
     text = ""
     for part in path:
@@ -127,26 +127,26 @@ def dotted(path: KeyPath) -> str:
     return text
 
 
-def nearest(name: str, candidates: Iterable[str]) -> str | None:
+def find_nearest(name: str, candidates: Iterable[str]) -> str | None:
     """Return the closest match to ``name``, ignoring case and separator style, or None if nothing is close."""
-    plain = {_plain(candidate): candidate for candidate in sorted(candidates, reverse=True)}
-    near = difflib.get_close_matches(_plain(name), sorted(plain), n=1, cutoff=0.6)
+    plain = {_normalize(candidate): candidate for candidate in sorted(candidates, reverse=True)}
+    near = difflib.get_close_matches(_normalize(name), sorted(plain), n=1, cutoff=0.6)
     return plain[near[0]] if near else None
 
 
-def _plain(name: str) -> str:
+def _normalize(name: str) -> str:
     return name.lower().replace("_", "-").replace(" ", "-")
 
 
 def suggestion(name: str, candidates: Iterable[str]) -> str:
     """Return the hint ``; did you mean 'x'? (allowed: ...)``, leaving out the parts that are empty."""
     names = sorted(set(candidates))
-    near = nearest(name, names)
+    near = find_nearest(name, names)
     text = f"; did you mean {near!r}?" if near else ""
-    return text + (f" (allowed: {shortened(names)})" if names else "")
+    return text + (f" (allowed: {format_names(names)})" if names else "")
 
 
-def shortened(names: Sequence[str], limit: int = 50) -> str:
+def format_names(names: Sequence[str], limit: int = 50) -> str:
     """Join names with commas, replacing those beyond ``limit`` with their count."""
     shown = ", ".join(names[:limit])
     return shown if len(names) <= limit else f"{shown}, ... {len(names) - limit} more"

@@ -71,7 +71,7 @@ class LoadRequests:
         which ``is_setup(load, op)`` is true.
         """
 
-        def of_users(columns: Mapping[str, Column], op: str) -> Mapping[str, Column]:
+        def select_user_requests(columns: Mapping[str, Column], op: str) -> Mapping[str, Column]:
             if not columns:
                 return {}
             keep = peek(columns, "load") != ""
@@ -79,8 +79,8 @@ class LoadRequests:
                 keep &= ~np.fromiter(map(is_setup, peek(columns, "load"), peek(columns, op)), np.bool_, len(keep))
             return select(columns, keep)
 
-        ended = of_users(tables.settled(kind), op_column)
-        unfinished = of_users(tables.settled("run.unfinished", ends_as=kind), "what")
+        ended = select_user_requests(tables.settled(kind), op_column)
+        unfinished = select_user_requests(tables.settled("run.unfinished", ends_as=kind), "what")
         if not row_count(ended) + row_count(unfinished):
             return None
         dropped: Mapping[str, Column] = {}
@@ -88,7 +88,7 @@ class LoadRequests:
             loads = tuple(load for part in (ended, unfinished) if part for load in dict.fromkeys(peek(part, "load")))
             dropped = tables.settled("workloads.dropped", load=loads)
 
-        def joined(*sources: object) -> Column:
+        def join(*sources: object) -> Column:
             """Join the ended, unfinished and dropped requests. Each source is the name of a column, or values."""
             return np.concatenate(
                 [
@@ -102,12 +102,12 @@ class LoadRequests:
 
         errors = dict.fromkeys(peek(ended, "error")) if ended else {}
         failures = [code for code in errors if code != "" and is_failure(code)]
-        failed = joined(among(peek(ended, "error"), failures) if ended else False, False, True)
-        load, op = _coded(joined("load", "load", "load")), _coded(joined(op_column, "what", [""]))
+        failed = join(among(peek(ended, "error"), failures) if ended else False, False, True)
+        load, op = _compress(join("load", "load", "load")), _compress(join(op_column, "what", [""]))
         labels = Columns(("load", "op"), lambda name: load() if name == "load" else op(), len(failed))
-        start_s, end_s = joined("start_s", "start_s", "time_s"), joined("time_s", tables.duration_s, "time_s")
+        start_s, end_s = join("start_s", "start_s", "time_s"), join("time_s", tables.duration_s, "time_s")
         start_s, end_s = start_s.astype(np.float64, copy=False), end_s.astype(np.float64, copy=False)
-        return cls(tables, ended, labels, start_s, end_s, failed, joined(False, True, False), min_overdue_s)
+        return cls(tables, ended, labels, start_s, end_s, failed, join(False, True, False), min_overdue_s)
 
     @classmethod
     def of_any_kind(cls, tables: Tables, load: str, kinds: Iterable[str]) -> LoadRequests | None:
@@ -126,25 +126,27 @@ class LoadRequests:
                 ended = select(columns, loads_of(columns) == load)
                 failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
                 failed = _without_answers(tables, ended, failed)
-                parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
+                parts.append(_broadcast_columns(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
                 ops.append(partial(_read_ops, ended))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
         if dropped := rows(dropped_in_flight(tables), load=load):
-            parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
+            parts.append(_broadcast_columns(dropped["time_s"], dropped["time_s"], True, False))
             ops.append(partial(np.full, len(parts[-1][0]), "", dtype=object))
             if "spread_s" in dropped:
                 bins[len(parts) - 1] = {**dropped, "simulated": dropped["weight"]}
         if unfinished := rows(tables.columns("run.unfinished"), load=load):
             own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
             parts.append(
-                _part(np.repeat(unfinished["start_s"][own], unfinished["count"][own]), tables.duration_s, False, True)
+                _broadcast_columns(
+                    np.repeat(unfinished["start_s"][own], unfinished["count"][own]), tables.duration_s, False, True
+                )
             )
             ops.append(partial(_read_open_ops, tables, select(unfinished, own)))
         if not any(len(part[0]) for part in parts):
             return None
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
-        _, loads = _part(start_s, load)
+        _, loads = _broadcast_columns(start_s, load)
         labels = Columns(
             ("load", "op"), lambda name: loads if name == "load" else np.concatenate([read() for read in ops]), len(loads)
         )
@@ -179,7 +181,7 @@ class LoadRequests:
     def of_load(self, load: str) -> LoadRequests:
         """Return the requests of one load, without their facts."""
         own, names = self.load == load, ("start_s", "end_s", "failed", "in_flight")
-        columns: dict[str, Any] = {name: _masked(getattr(self, name), own) for name in names}
+        columns: dict[str, Any] = {name: _apply_mask(getattr(self, name), own) for name in names}
         if self.rejected is not None:
             columns["rejected"] = self.rejected[own]
         return replace(self, facts={}, labels=select(self.labels, own), **columns)
@@ -194,7 +196,7 @@ class LoadRequests:
         """The operation of each request; empty for a dropped arrival."""
         return peek(self.labels, "op")
 
-    def lasted_s(self, chosen: Column) -> Floats:
+    def compute_durations_s(self, chosen: Column) -> Floats:
         """Return the time from start to end of the requests in the mask ``chosen``."""
         lasted_s, filled = np.empty(np.count_nonzero(chosen)), 0
         for block in blocks(len(chosen)):
@@ -221,7 +223,7 @@ class LoadRequests:
             chosen[: row_count(self.facts)] = condition(peek(self.facts, column))
         return chosen
 
-    def succeeded(self) -> Column:
+    def mask_successes(self) -> Column:
         """Whether each request ended without any error."""
         return self.where("error", lambda errors: errors == "")
 
@@ -233,12 +235,12 @@ class LoadRequests:
         """
         chosen: Column = self.op == op
         dropped = self.op == ""
-        for load in self._loads() if dropped.any() else ():
+        for load in self._mask_each_load() if dropped.any() else ():
             arrivals = np.flatnonzero(load & dropped)
             chosen[arrivals[: round(len(arrivals) * float(np.mean(chosen[load & ~dropped])))]] = True
         return chosen
 
-    def overdue(self) -> Column:
+    def mask_overdue(self) -> Column:
         """Return a mask of the requests that had been in flight for too long at the end of the run.
 
         The threshold is ten times the median latency of the same operation in the same load, and at least
@@ -246,13 +248,13 @@ class LoadRequests:
         """
         answered, overdue = self.answered, np.zeros_like(self.in_flight)
         late = self.in_flight.copy()
-        late[self.in_flight] = self.lasted_s(self.in_flight) > self.min_overdue_s
+        late[self.in_flight] = self.compute_durations_s(self.in_flight) > self.min_overdue_s
         for load, op in dict.fromkeys(zip(self.load[late].tolist(), self.op[late].tolist(), strict=True)):
             same = (self.load == load) & (self.op == op)
             usual_s = self.min_overdue_s
             if (same & answered).any():
-                usual_s = float(np.median(self.lasted_s(same & answered), overwrite_input=True))
-            overdue[same & late] = self.lasted_s(same & late) > _OVERDUE_FACTOR * usual_s
+                usual_s = float(np.median(self.compute_durations_s(same & answered), overwrite_input=True))
+            overdue[same & late] = self.compute_durations_s(same & late) > _OVERDUE_FACTOR * usual_s
         return overdue
 
     def latency(self, chosen: Column) -> Durations | None:
@@ -262,17 +264,17 @@ class LoadRequests:
         """
         if not chosen.any():
             return None
-        ended = self.lasted_s(chosen & self.answered)
+        ended = self.compute_durations_s(chosen & self.answered)
         failed, in_flight = chosen & self.failed, chosen & self.in_flight
         complete = self.tables.column("run.load_complete", "load").astype(str)
         # As in Tables.durations: where none has ended, the requests of a running load may never end either.
         is_recurring = ~np.isin(self.load[in_flight].astype(str), complete) & (len(ended) > 0)
-        waiting = self.lasted_s(in_flight)
+        waiting = self.compute_durations_s(in_flight)
         closed_count = int(np.sum(is_recurring & self.tables.are_closed(self.load[in_flight])))
         found = Durations(ended, waiting[~is_recurring], waiting[is_recurring], closed_count=closed_count)
         found = mark_shortened(found, self.tables, self.end_s[chosen & self.answered])
         return found.repeated(self.weights(chosen & self.answered)).with_failures(
-            self.lasted_s(failed), self.weights(failed)
+            self.compute_durations_s(failed), self.weights(failed)
         )
 
     def availability(self) -> float | None:
@@ -282,9 +284,9 @@ class LoadRequests:
         improve when blocked clients send fewer of them. Requests in flight at the end count only if they are overdue.
         None if no request has an outcome.
         """
-        bad = self.failed | self.overdue()
+        bad = self.failed | self.mask_overdue()
         down_s = total_s = 0.0
-        for load in self._loads():
+        for load in self._mask_each_load():
             chosen = load & (bad | self.answered)
             if chosen.any():
                 starts_s = self.start_s[chosen]
@@ -303,15 +305,17 @@ class LoadRequests:
 
     def longest_pause_s(self) -> float:
         """Return the longest time that a workload had requests outstanding without receiving any answer."""
-        return max((pause_s for pause_s in map(self._pause_s, self._loads()) if pause_s is not None), default=0.0)
+        return max(
+            (pause_s for pause_s in map(self._pause_s, self._mask_each_load()) if pause_s is not None), default=0.0
+        )
 
     def _pause_s(self, load: Column) -> float | None:
         served_s, end_s = self.end_s[load & self.answered], self.end_s[load]
         served_s.sort()
         end_s[self.in_flight[load]] = np.inf
-        return longest_pause(served_s, _masked(self.start_s, load), end_s, self.failed[load], self.tables)
+        return longest_pause(served_s, _apply_mask(self.start_s, load), end_s, self.failed[load], self.tables)
 
-    def _loads(self) -> Iterator[Column]:
+    def _mask_each_load(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
 
 
@@ -336,7 +340,7 @@ def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column
     return failed
 
 
-def _coded(column: Column) -> Callable[[], Column]:
+def _compress(column: Column) -> Callable[[], Column]:
     """Return a function that rebuilds a column of few different strings from codes of one or two bytes each."""
     numbers = {text: number for number, text in enumerate(dict.fromkeys(column))}
     codes = np.fromiter(map(numbers.__getitem__, column), np.min_scalar_type(len(numbers)), len(column))
@@ -344,16 +348,16 @@ def _coded(column: Column) -> Callable[[], Column]:
     return lambda: texts[codes]
 
 
-def _masked(column: Column, chosen: Column) -> Column:
+def _apply_mask(column: Column, chosen: Column) -> Column:
     return column if chosen.all() else column[chosen]
 
 
-def _part(first: Column, *others: object) -> list[Column]:
+def _broadcast_columns(first: Column, *others: object) -> list[Column]:
     """Return ``first`` and ``others`` as columns of equal length, broadcasting single values."""
     return [first, *(np.broadcast_to(np.asarray(column), first.shape) for column in others)]
 
 
-def measured(
+def measure_requests(
     requests: Callable[[Tables], LoadRequests | None], measure: Callable[[LoadRequests], float | Durations | None]
 ) -> Callable[[Tables], float | Durations | None]:
     """Return a function that applies ``measure`` to a run's requests, or returns None if there are none."""

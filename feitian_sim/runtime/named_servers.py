@@ -75,5 +75,5 @@ class NamedServers:
         """Return a machine's name resolver, preloaded with the servers' addresses if the run has not started."""
         resolver = self._nuwa.agent(machine).resolver
         if not self._nuwa.started:
-            resolver.know(self._service, tuple([address for _, address in sorted(self._first.items())]))
+            resolver.preload(self._service, tuple([address for _, address in sorted(self._first.items())]))
         return resolver

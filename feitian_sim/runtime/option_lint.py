@@ -14,7 +14,7 @@ from pydantic import BaseModel
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.types import parsed_default
-from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
+from feitian_sim.runtime.lint import KeyPath, LintContext, format_key_path
 
 _Context = TypeVar("_Context")
 
@@ -47,11 +47,11 @@ def ineffective_keys(
         names = {*bases, *(f"{base.__module__}:{base.__name__}" for base in bases)}
         for rule in rules:
             if rule.model in names and rule.applies(model, context):
-                for changed in [(*path, *below) for key in rule.keys.split() for below in changed_keys(model, key)]:
-                    yield scenario.problem(changed, f"{dotted(changed)} has no effect {rule.reason}")
+                for changed in [(*path, *below) for key in rule.keys.split() for below in find_changed_keys(model, key)]:
+                    yield scenario.problem(changed, f"{format_key_path(changed)} has no effect {rule.reason}")
 
 
-def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
+def find_changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
     """Yield the paths at or below the dotted ``key`` of ``model`` whose values are not the defaults.
 
     Paths are relative to ``model`` and spelled as in YAML. ``*`` matches every item of a list. An optional section that
@@ -62,12 +62,12 @@ def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
     path = (field.alias or name,)
     if rest.startswith("*."):
         for index, item in enumerate(value):
-            yield from ((*path, index, *below) for below in changed_keys(item, rest.removeprefix("*.")))
+            yield from ((*path, index, *below) for below in find_changed_keys(item, rest.removeprefix("*.")))
     elif rest:
         if value is not None:
-            yield from ((*path, *below) for below in changed_keys(value, rest))
+            yield from ((*path, *below) for below in find_changed_keys(value, rest))
     elif value != field.default:  # Most defaults need not be parsed.
-        yield from _differences(path, value, parsed_default(type(model), name))
+        yield from _find_differences(path, value, parsed_default(type(model), name))
 
 
 def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
@@ -87,9 +87,9 @@ def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Base
             yield from models_in(item, (*path, key))
 
 
-def _differences(path: KeyPath, value: object, default: object) -> Iterator[KeyPath]:
+def _find_differences(path: KeyPath, value: object, default: object) -> Iterator[KeyPath]:
     if isinstance(value, BaseModel) and type(value) is type(default) and not isinstance(value, Distribution):
         for name, field in type(value).model_fields.items():
-            yield from _differences((*path, field.alias or name), getattr(value, name), getattr(default, name))
+            yield from _find_differences((*path, field.alias or name), getattr(value, name), getattr(default, name))
     elif value != default:
         yield path

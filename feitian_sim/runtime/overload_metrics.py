@@ -74,7 +74,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
         edges_s = tables.column("pangu.operation_bin", "time_s")
         grid_s = np.unique(np.append(np.clip(edges_s, until_s, last_s), until_s))
 
-    def by_then(times_s: Floats, chosen: Column) -> Floats:
+    def count_cumulatively(times_s: Floats, chosen: Column) -> Floats:
         counts, _ = np.histogram(times_s[chosen], grid_s, weights=requests.weights(chosen))
         return np.append(0.0, np.cumsum(counts))
 
@@ -83,10 +83,10 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
         # Less two standard errors, if the baseline is so short that they exceed the margin.
         expected = min(_RECOVERED, 1 - 2 / np.sqrt(baseline)) * before_per_s * (grid_s - until_s)
     else:
-        usual = Durations(requests.lasted_s(before & answered)).repeated(requests.weights(before & answered))
+        usual = Durations(requests.compute_durations_s(before & answered)).repeated(requests.weights(before & answered))
         due_s = np.minimum(end_s, start_s + usual.quantile(0.99))
-        expected = _RECOVERED * baseline / requests.count(before) * by_then(due_s, due_s > until_s)
-    served = by_then(end_s, answered)
+        expected = _RECOVERED * baseline / requests.count(before) * count_cumulatively(due_s, due_s > until_s)
+    served = count_cumulatively(end_s, answered)
     deficit = expected - served
     peak, span_s = int(np.argmax(deficit)), last_s - until_s
     after_s = float(grid_s[peak] - until_s) if deficit[peak] >= _MIN_DEFICIT else 0.0

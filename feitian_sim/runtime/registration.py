@@ -42,7 +42,7 @@ class Worker(Protocol):
         """The message that registers the server, with all that a new leader must know."""
         ...
 
-    def registered(self, reply: Any) -> int:
+    def accept_registration(self, reply: Any) -> int:
         """Handle the reply to a registration. Return the leader's epoch, or 0 if a newer leader is known."""
         ...
 
@@ -83,7 +83,7 @@ class WorkerRegistration:
         process.daemon.serves = lambda: bool(self.known_to)
         self._owner.on_death(partial(heartbeats.stop, self))
         heartbeats.start(self)
-        self.finder = LeaderFinder(process.endpoint, directory, self._leader_moved)
+        self.finder = LeaderFinder(process.endpoint, directory, self._on_leader_moved)
 
     def start(self) -> None:
         """Register, if a leader is known."""
@@ -91,16 +91,16 @@ class WorkerRegistration:
         if epoch and not self._process.machine.sim.now:
             self.known_to = epoch
             self._process.endpoint.know(self.finder.address)
-            self._heartbeats.answered(self)
+            self._heartbeats.on_acknowledged(self)
         elif self.finder.address:
             self.register()
 
-    def _leader_moved(self, _: str) -> None:
+    def _on_leader_moved(self, _: str) -> None:
         if self._process.machine.sim.now:
-            self._forgotten()
+            self._mark_unregistered()
             self.register()
 
-    def _forgotten(self) -> None:
+    def _mark_unregistered(self) -> None:
         """Mark this worker as unregistered, and resume sending real heartbeats instead of eliding them."""
         self.known_to = 0
         self._heartbeats.resume(self)
@@ -109,7 +109,7 @@ class WorkerRegistration:
         """Re-register, unless a registration is in flight."""
         if not self._is_registering:
             self._is_registering = True
-            self._forgotten()
+            self._mark_unregistered()
             self.report(self._worker.hello())
 
     def report(self, message: object, on_lost: Callable[[], object] = lambda: None) -> None:
@@ -119,20 +119,20 @@ class WorkerRegistration:
         """
         sent_ns = self._process.machine.sim.now
 
-        def answered(reply: Any) -> None:
+        def on_reply(reply: Any) -> None:
             self._is_registering = False
-            epoch = self._worker.registered(reply)
+            epoch = self._worker.accept_registration(reply)
             if epoch:
                 self.known_to = epoch
-                self._confirmed(sent_ns)
+                self._on_confirmed(sent_ns)
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             # The next heartbeat finds out whether to register again.
             if not self._is_registering:
                 on_lost()
             self._is_registering = False
 
-        self.finder.call(message, self._deadline_ns, answered, failed)
+        self.finder.call(message, self._deadline_ns, on_reply, on_error)
 
     # Heartbeats
 
@@ -154,22 +154,24 @@ class WorkerRegistration:
         """Send one explicit heartbeat, or register instead if the server is not registered with a leader."""
         if self.known_to:
             self.finder.call(
-                self._worker.heartbeat(), self._deadline_ns, partial(self._beat_answered, self._process.machine.sim.now)
+                self._worker.heartbeat(),
+                self._deadline_ns,
+                partial(self._on_heartbeat_reply, self._process.machine.sim.now),
             )
         else:
             self.register()
 
-    def _beat_answered(self, sent_ns: int, reply: Any) -> None:
+    def _on_heartbeat_reply(self, sent_ns: int, reply: Any) -> None:
         epoch = self._worker.epoch_in(reply)
         if epoch and epoch == self.known_to:
-            self._confirmed(sent_ns)
+            self._on_confirmed(sent_ns)
         else:
             self.register()
 
-    def _confirmed(self, sent_ns: int) -> None:
+    def _on_confirmed(self, sent_ns: int) -> None:
         """Elide heartbeats after the leader's confirmation, unless a process pause has made the reply stale."""
         if self._process.machine.sim.now - sent_ns <= self._deadline_ns:
-            self._heartbeats.answered(self)
+            self._heartbeats.on_acknowledged(self)
 
     def elide(self, elided: bool) -> None:
         """Notify the endpoint and ``on_elide`` whether this worker's heartbeats are elided from now on."""

@@ -34,13 +34,13 @@ def send_until_answered(
         if not owner.alive or not is_needed():
             return
 
-        def failed(error: CallError) -> None:
+        def on_error(error: CallError) -> None:
             if on_denied is not None and error.kind == "denied":
                 on_denied(error)
             else:
                 owner.call_later(pause_ns, attempt, max(pause_ns, min(2 * pause_ns, longest_pause_ns)))
 
-        call(on_reply, failed)
+        call(on_reply, on_error)
 
     attempt(pause_ns)
 

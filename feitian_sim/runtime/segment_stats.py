@@ -179,7 +179,9 @@ def _has_backlog(requests: LoadRequests, chosen: Column) -> bool:
     if requests.tables.are_closed(requests.load[:1]).any():
         return False
     answered = chosen & requests.answered
-    sample = Durations(requests.lasted_s(answered), recurring=requests.lasted_s(chosen & requests.in_flight))
+    sample = Durations(
+        requests.compute_durations_s(answered), recurring=requests.compute_durations_s(chosen & requests.in_flight)
+    )
     return sample.repeated(requests.weights(answered)).has_backlog
 
 
@@ -192,7 +194,7 @@ def _summarize(requests: LoadRequests, chosen: Column, rate_per_s: float) -> Win
         "p99_s": sample.quantile(0.99),
         "max_s": sample.longest(),
     }
-    waiting_s = requests.lasted_s(chosen & requests.in_flight)
+    waiting_s = requests.compute_durations_s(chosen & requests.in_flight)
     return WindowStats(
         rate_per_s=rate_per_s,
         succeeded=sample.ended_count,

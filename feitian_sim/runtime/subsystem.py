@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 Reference = str | Callable[..., Any]
 
 
-def resolved(reference: Reference) -> Any:
+def resolve_reference(reference: Reference) -> Any:
     """Import and return the object that a ``"module:name"`` reference names. Return other values unchanged."""
     if not isinstance(reference, str):
         return reference
@@ -58,7 +58,7 @@ class Lazy(Generic[_Value]):
         # ``dataclass`` reads the attribute of the class to find the field's default.
         if instance is None and not self._default:
             raise AttributeError(self._name)
-        value: _Value = self._default[0] if instance is None else resolved(vars(instance)[self._name])
+        value: _Value = self._default[0] if instance is None else resolve_reference(vars(instance)[self._name])
         return value
 
 
@@ -306,7 +306,7 @@ def resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:
     return (*RESOURCE_TYPES, *(pool for subsystem in subsystems for pool in subsystem.resources))
 
 
-def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:
+def sort_by_dependencies(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:
     """Sort subsystems so that each follows its dependencies, otherwise keeping the given order."""
     by_name = {subsystem.name: subsystem for subsystem in subsystems}
     found: dict[str, Subsystem] = {}

@@ -11,7 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from feitian_sim.kernel.measures.metric import Kinds, Metric, kind_of
-from feitian_sim.runtime.lint import shortened
+from feitian_sim.runtime.lint import format_names
 
 if TYPE_CHECKING:
     from feitian_sim.runtime.segment_stats import WindowStats
@@ -130,7 +130,7 @@ def explain_wrong_workload(metric: Metric, workloads: Sequence[str]) -> str:
     workload = kind_of(metric.id)
     if metric.kinds is not BY_WORKLOAD or workload in workloads:
         return ""
-    allowed = f"allowed: {shortened(list(workloads))}" if workloads else "the scenario has none under load"
+    allowed = f"allowed: {format_names(list(workloads))}" if workloads else "the scenario has none under load"
     if workload:
         return f"there is no workload {workload!r} ({allowed})"
     example = metric.of_kind(workloads[0] if workloads else "NAME").names()[0]

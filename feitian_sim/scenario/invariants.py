@@ -23,7 +23,7 @@ from feitian_sim.hardware.invariants import invariants as hardware_invariants
 from feitian_sim.kuafu.invariants import invariants as kuafu_invariants
 from feitian_sim.replog.invariants import invariants as replog_invariants
 from feitian_sim.runtime.invariants import invariants as runtime_invariants
-from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.invalid_requests.invariants import invariants as request_invariants
 
@@ -71,9 +71,9 @@ def _all(config: CheckConfig, subsystems: Iterable[Subsystem]) -> list[Invariant
         hardware_invariants,
         replog_invariants,
         runtime_invariants,
-        *(resolved(system.invariants) for system in ordered),
+        *(resolve_reference(system.invariants) for system in ordered),
         request_invariants,
-        resolved("feitian_sim.operations.invariants:invariants"),
+        resolve_reference("feitian_sim.operations.invariants:invariants"),
     ):
         found += create(context)
     return sorted(found, key=lambda invariant: invariant.when == "liveness")

@@ -25,7 +25,7 @@ from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.custom_classes import split_reference
-from feitian_sim.runtime.lint import ScenarioProblems, dotted, in_order
+from feitian_sim.runtime.lint import ScenarioProblems, format_key_path, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import resolved
 from feitian_sim.scenario.chosen_policy import create_policy
@@ -366,7 +366,7 @@ def _checked(
         data=source.data,
         preset=source.preset,
         preset_keys={
-            dotted(key): position.file.removeprefix(PRESET_FILE)
+            format_key_path(key): position.file.removeprefix(PRESET_FILE)
             for key, position in source.values.items()
             if position.file.startswith(PRESET_FILE)
         },

@@ -16,7 +16,7 @@ from feitian_sim.hardware.bottleneck_metrics import utilization_metric
 from feitian_sim.kernel.measures.metric import STATISTICS, Metric, kind_of, without_kind
 from feitian_sim.kernel.measures.plugin_metrics import find_plugin_metric
 from feitian_sim.kuafu import metrics as kuafu
-from feitian_sim.runtime.lint import nearest, shortened, suggestion
+from feitian_sim.runtime.lint import find_nearest, format_names, suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, resource_types
 from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
 from feitian_sim.scenario.renamed import renamed_metric
@@ -94,17 +94,17 @@ class MetricTable:
         """Split a name that selects one kind of machine or fault, such as ``hardware.disk_use_ratio[new].mean``."""
         metric, statistic = self.split(without_kind(name))
         if metric.kinds is None:
-            known = shortened([other.id for other in self if other.kinds is not None])
+            known = format_names([other.id for other in self if other.kinds is not None])
             raise ValueError(f"{metric.id} is not measured for single kinds of machines or faults (but: {known})")
         return metric.of_kind(kind_of(name)), statistic
 
     def _unknown(self, name: str) -> str:
-        near = nearest(name, self._by_id)
+        near = find_nearest(name, self._by_id)
         if near:
             return f"there is no metric {name!r}; did you mean {near!r}?"
         part = name.partition(".")[0]
         beside = [known for known in self._by_id if known.startswith(f"{part}.")]
-        return f"there is no metric {name!r} (allowed: {shortened(beside or list(self._by_id))})"
+        return f"there is no metric {name!r} (allowed: {format_names(beside or list(self._by_id))})"
 
 
 def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> tuple[Metric, ...]:

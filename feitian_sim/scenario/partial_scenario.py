@@ -23,7 +23,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.kuafu.config import KuafuConfig
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario.chosen_policy import create_policy
 from feitian_sim.scenario.model import Scenario
@@ -131,7 +131,7 @@ class PartialScenario:
         """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
         written = self._find_written_path(path)
         place = self.source.key(written) if at_key else self.source.value(written)
-        return Problem(place, message.replace(dotted(path), dotted(written)), dotted(written))
+        return Problem(place, message.replace(format_key_path(path), format_key_path(written)), format_key_path(written))
 
     def _find_written_path(self, path: KeyPath) -> KeyPath:
         """Return ``path`` without the key that a short form in the source leaves out, such as ``job`` of a bare job."""

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from feitian_sim.faults.cluster_names import Places, list_clients, places, rack_of
 from feitian_sim.kernel import Simulation
-from feitian_sim.operations.rules import added_later
+from feitian_sim.operations.rules import list_added_machines
 from feitian_sim.operations.wiring import select_machines
 from feitian_sim.runtime.subsystem import Layout, every_machine
 from feitian_sim.scenario.model import Scenario
@@ -41,7 +41,7 @@ def log_sizes(scenario: Scenario) -> dict[str, int]:
     hosted = roles(scenario)
     sizes = {role: len(hosted[role]) for system in scenario.subsystems for role in system.quorums if role in hosted}
     if scenario.nuwa is not None and NUWA_ROLE in sizes:
-        sizes[NUWA_ROLE] = max(1, scenario.nuwa.fewest(sizes[NUWA_ROLE]))
+        sizes[NUWA_ROLE] = max(1, scenario.nuwa.count_min_servers(sizes[NUWA_ROLE]))
     return sizes
 
 
@@ -49,7 +49,10 @@ def machines_added_later(scenario: Scenario) -> tuple[str, ...]:
     """Return the machines that may be absent at the start of the run. No masters are placed on them."""
     if not scenario.operations:
         return list_spares(scenario)
-    return (*added_later(scenario.operations, places(scenario.cluster, _placed(scenario, ()))), *list_spares(scenario))
+    return (
+        *list_added_machines(scenario.operations, places(scenario.cluster, _placed(scenario, ()))),
+        *list_spares(scenario),
+    )
 
 
 def list_absent(scenario: Scenario, run: int = 0) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from feitian_sim.dayu.config import ControlCommand, DayuConfig, PackageConfig, U
 from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected, Role, deployment_plan, platform_roles, rollout_plan
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.subsystem import building_order
+from feitian_sim.runtime.subsystem import sort_by_dependencies
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
 from feitian_sim.scenario.plugins.quorums import tolerated_members
@@ -65,7 +65,7 @@ def dayu_roles(scenario: Scenario, parts: Sequence[OwnPart] = ()) -> tuple[Role,
     servers = found[NODE_ROLE]
     if "nuwa" in configs:
         found[_NUWA_AGENT] = servers
-    there = [subsystem for subsystem in building_order(scenario.subsystems) if subsystem.name in configs]
+    there = [subsystem for subsystem in sort_by_dependencies(scenario.subsystems) if subsystem.name in configs]
     tolerated = tolerated_members(scenario, parts)
     logs = {role: tolerated.get(role) for subsystem in there for role in subsystem.quorums}
     groups = [*logs, *(role for subsystem in there for role in subsystem.elected)]

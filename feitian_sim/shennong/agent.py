@@ -95,7 +95,7 @@ class AgentServer:
         """Return the registration message for the master."""
         return Hello(self.machine.name, self.incarnation)
 
-    def registered(self, reply: SubscriptionList) -> int:
+    def accept_registration(self, reply: SubscriptionList) -> int:
         """Apply the subscriptions in the master's registration reply. Return its epoch, or 0 if it is stale."""
         return reply.epoch if self.take(reply) else 0
 

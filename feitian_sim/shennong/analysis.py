@@ -115,7 +115,7 @@ class AnalysisServer(Subscriber[Analysis]):
         self.subscriptions = (Subscription(SERVICE, process.address, config.period, wanted, ("alarm.*",)),)
         self.serve(QueryMetric, self._request, MAY_QUERY)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Load the firing alarms from Nuwa, then subscribe. The leader at time 0 skips this (see :meth:`start`)."""
         if self.sim.now:
             self.read_state(VersionedFile(self.client, PATH), self._recover)

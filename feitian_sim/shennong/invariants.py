@@ -270,9 +270,9 @@ class DashboardsAreFresh(AnsweredAgain):
     claim = "with a healthy core, each query for a metric or for alarms is answered, and metrics have new samples"
     service = "shennong"
 
-    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: protocols.Returned) -> None:
         started_ns, requested = self._open.get((fact.client, fact.number), (0, None))
-        super()._returned(now_ns, fact)
+        super()._on_returned(now_ns, fact)
         if requested is None or started_ns < self._from_ns:
             return
         if requested.op != "metric" or fact.outcome != "ok" or self._recoverable.rejection_reason():

@@ -110,7 +110,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self.serve(Beat, self._beat, MAY_NOTIFY)
         self.serve(Subscribe, self._subscribe, MAY_NOTIFY)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Read the subscriptions, then serve."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self._sim.now:
@@ -126,7 +126,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self.on_turn()
         self.announce()
 
-    def ended(self, term: MasterTerm) -> None:
+    def on_term_ended(self, term: MasterTerm) -> None:
         """Report that this master has stopped serving."""
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self.on_turn()

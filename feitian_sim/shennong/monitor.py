@@ -147,7 +147,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
             for name, of_period in self._by_period.items()
         )
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Load the firing alarms, then start monitoring. The leader at time 0 skips this (see :meth:`start`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:

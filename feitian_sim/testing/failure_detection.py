@@ -36,7 +36,7 @@ def _deaths(policy: DetectionPolicy, every_ns: int) -> list[tuple[int, int]]:
         for server in sends if offset == 9 else ():
             if sends[server]:
                 detector.record_heartbeat(server, now_ns - scan_ns // 100, now_ns)
-        dead = detector.silent(now_ns)
+        dead = detector.pop_timed_out(now_ns)
         assert _STEADY not in dead, (
             f"a server whose heartbeats are all punctual was declared dead after {period} of them: a timeout must exceed "
             f"the period of {every_ns} ns, also before the first heartbeat"

@@ -109,7 +109,7 @@ class CustomRequests:
         return self._driver.check()
 
     def _start(self, number: int, ended: Ended) -> None:
-        self._owner.process(self._request(number, self._driver.entered(RequestEnded.kind, "custom", ended)))
+        self._owner.process(self._request(number, self._driver.track_unfinished(RequestEnded.kind, "custom", ended)))
 
     def _request(self, number: int, ended: Ended) -> Steps:
         start_ns = self._sim.now

@@ -76,7 +76,7 @@ class HistoryLoad(Load):
         return f"f{number}"
 
 
-def unscripted(script: Sequence[Any], clients: int, ops: Sequence[str]) -> list[str]:
+def find_script_problems(script: Sequence[Any], clients: int, ops: Sequence[str]) -> list[str]:
     """Return an error message for each script step that names an unknown client or operation."""
     wrong = [
         f"client {step.client} of the script is not among {clients} clients" for step in script if step.client >= clients

@@ -87,7 +87,7 @@ class HistoryRecorder:
             if self._config.script is None:
                 self._sim.call_at(max(self._config.start, self._sim.now), self._pause, client)
             else:
-                self._next_scripted(client)
+                self._schedule_scripted(client)
 
     # Drawn
 
@@ -97,11 +97,11 @@ class HistoryRecorder:
             if bursts is not None:
                 due_ns = self._config.start + self._done[client] // bursts.operations * bursts.every
                 pause_ns += max(0, due_ns - self._sim.now)
-            self._sim.call_later(pause_ns, self._next_drawn, client)
+            self._sim.call_later(pause_ns, self._draw_next, client)
         else:
             self._sim.trace(LoadStopping, self._name, self._sim.now)
 
-    def _next_drawn(self, client: int) -> None:
+    def _draw_next(self, client: int) -> None:
         choice = self._choices[client]
         draw, which = choice.uniform() * self._total, choice.uniform()
         op = self._weights[-1][0]
@@ -116,7 +116,7 @@ class HistoryRecorder:
 
     # Scripted
 
-    def _next_scripted(self, client: int) -> None:
+    def _schedule_scripted(self, client: int) -> None:
         if self._scripts[client]:
             due_ns = max(self._scripts[client][0].at, self._sim.now)
             self._sim.call_at(due_ns, self._do_scripted, client)
@@ -125,7 +125,7 @@ class HistoryRecorder:
 
     def _do_scripted(self, client: int) -> None:
         step = self._scripts[client].pop(0)
-        self._start(client, PlannedOperation(step.op, step.key, step.argument), self._next_scripted)
+        self._start(client, PlannedOperation(step.op, step.key, step.argument), self._schedule_scripted)
 
     # Both
 
@@ -140,7 +140,7 @@ class HistoryRecorder:
 
         started_ns = self._sim.now
 
-        def ended(outcome: str, result: str) -> None:
+        def on_ended(outcome: str, result: str) -> None:
             self.ended += 1
             self._lasted_ns += self._sim.now - started_ns
             self._results = crc32(f"{who} {number} {outcome} {result}\n".encode(), self._results)
@@ -150,7 +150,7 @@ class HistoryRecorder:
             self._completion.check()
             then(client)
 
-        self._doer.do(client, wish, ended)
+        self._doer.do(client, wish, on_ended)
 
     def _emit_account(self) -> None:
         self._sim.emit(LoadAccount(self._name, self.started, self.ended, self._lasted_ns, self._results))
@@ -177,11 +177,11 @@ class HistoryOfSteps(ABC):
         """See :class:`Finite`."""
         return self._is_done and self._recorder.finished
 
-    def _prepared(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
+    def _record_setup(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
         """Run the setup steps as a recorded operation, so that the invariants detect a setup that hangs."""
-        yield from self._recorded(PlannedOperation("prepare", "", ""), steps)
+        yield from self._record_steps(PlannedOperation("prepare", "", ""), steps)
 
-    def _recorded(self, wish: PlannedOperation, steps: Steps | None = None) -> Generator[Any, Any, None]:
+    def _record_steps(self, wish: PlannedOperation, steps: Steps | None = None) -> Generator[Any, Any, None]:
         """Add an operation to the history. ``steps`` must not fail; they return its result, if it has one."""
         self._added -= 1
         client, number = f"{self.name}-0", self._added
@@ -191,10 +191,10 @@ class HistoryOfSteps(ABC):
         if self._sim.facts.wants(Invoked):
             self._sim.emit(Returned(self.name, client, number, "ok", result or ""))
 
-    def _confirmed(self, wish: PlannedOperation, attempt: Callable[[], Steps]) -> Generator[Any, Any, None]:
+    def _record_with_retries(self, wish: PlannedOperation, attempt: Callable[[], Steps]) -> Generator[Any, Any, None]:
         """Add an idempotent operation to the history, and retry it until it is answered. Only text counts as a result."""
 
-        def retried() -> Generator[Any, Any, str]:
+        def retry() -> Generator[Any, Any, str]:
             while True:
                 try:
                     result = yield from attempt()
@@ -205,7 +205,7 @@ class HistoryOfSteps(ABC):
                         return text
                 yield self._sim.timeout(AGAIN_NS)
 
-        yield from self._recorded(wish, retried())
+        yield from self._record_steps(wish, retry())
 
     def _read_back(self, config: HistoryLoad, at_ns: int) -> Generator[Any, Any, None]:
         """Read every key once more, when the clients have finished and the time ``at_ns`` has come."""
@@ -214,7 +214,7 @@ class HistoryOfSteps(ABC):
             yield self._sim.timeout(AGAIN_NS)
         for number in range(config.files):
             wish = PlannedOperation("get", config.key(number), "")
-            yield from self._confirmed(wish, partial(self.steps, number % config.clients, wish))
+            yield from self._record_with_retries(wish, partial(self.steps, number % config.clients, wish))
 
     @abstractmethod
     def draw(self, client: int, number: int, op: str, key: str) -> str:

@@ -118,9 +118,9 @@ class LoadDriver:
         for worker in range(self._workers):
             after_ns = self._ramp_ns * worker // self._workers
             if after_ns:
-                self._sim.call_later(after_ns, self._next, worker)
+                self._sim.call_later(after_ns, self._start_next, worker)
             else:
-                self._next(worker)
+                self._start_next(worker)
 
     def replay(self, times_ns: Iterator[int]) -> None:
         """Start an open-loop load whose operations arrive at these ascending times, instead of :meth:`start`."""
@@ -128,7 +128,7 @@ class LoadDriver:
         self._arrivals = RecordedArrivals(times_ns)
         self._schedule_arrival()
 
-    def entered(self, ends_as: str, what: str, ended: Ended) -> Ended:
+    def track_unfinished(self, ends_as: str, what: str, ended: Ended) -> Ended:
         """Register an operation as unfinished, and return a callback that unregisters it and then calls ``ended``.
 
         ``ends_as`` is the kind of fact that reports the operation's end.
@@ -136,11 +136,11 @@ class LoadDriver:
         unfinished = self._sim.unfinished
         number = unfinished.start(self._sim.now, ends_as, what, self._name)
 
-        def over(ok: bool) -> None:
+        def on_ended(ok: bool) -> None:
             unfinished.end(number)
             ended(ok)
 
-        return over
+        return on_ended
 
     def check(self) -> list[str]:
         """Return an error message if more operations ended than started."""
@@ -166,26 +166,26 @@ class LoadDriver:
         in_time = self._stop_ns is None or self._sim.now < self._stop_ns
         return in_time and (self._limit is None or self.started + self.dropped < self._limit)
 
-    def _next(self, worker: int) -> None:
+    def _start_next(self, worker: int) -> None:
         if not self._may_start():
             return
         if (event := self.blocked_on(worker)) is not None:
-            event.callbacks.append(lambda _: self._next(worker))
+            event.callbacks.append(lambda _: self._start_next(worker))
             return
         self._count_start()
         started_ns = self._sim.now
 
-        def ended(ok: bool) -> None:
-            self._ended(started_ns, ok)
+        def on_ended(ok: bool) -> None:
+            self._record_end(started_ns, ok)
             pause_ns = self._think.sample(self._pauses[worker]) if self._think is not None else 0
             if not ok and self._sim.now == started_ns:
                 pause_ns = max(pause_ns, _ERROR_BACKOFF_NS)
             if pause_ns:
-                self._sim.call_later(pause_ns, self._next, worker)
+                self._sim.call_later(pause_ns, self._start_next, worker)
             else:
-                self._next(worker)
+                self._start_next(worker)
 
-        self._start(worker, ended)
+        self._start(worker, on_ended)
 
     def _schedule_arrival(self) -> None:
         if self._limit is not None and self._arrivals.number >= self._limit:
@@ -205,10 +205,10 @@ class LoadDriver:
             self._completion.check()
         else:
             self._count_start()
-            self._start(number, partial(self._ended, self._sim.now))
+            self._start(number, partial(self._record_end, self._sim.now))
         self._schedule_arrival()
 
-    def _ended(self, started_ns: int, ok: bool) -> None:
+    def _record_end(self, started_ns: int, ok: bool) -> None:
         self._in_flight_meter.change(-1)
         self._lasted_ns += self._sim.now - started_ns
         if ok:

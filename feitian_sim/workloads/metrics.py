@@ -10,7 +10,7 @@ _REQUEST = "workloads.request"
 _READ = "workloads.mix_read"
 
 
-def _skipped(tables: Tables) -> float | None:
+def _count_skipped_rows(tables: Tables) -> float | None:
     return tables.total("workloads.mix_dropped", "rows") if tables.count(_READ) else None
 
 
@@ -91,7 +91,7 @@ TRACE_METRICS: tuple[Metric, ...] = tuple(
         (
             "dropped",
             "that were left out, for the reasons in workloads.mix_dropped",
-            _skipped,
+            _count_skipped_rows,
             "request trace rows skipped",
         ),
     )

@@ -123,7 +123,7 @@ class ShapedLoad(Load):
         return any(crowd.end_ns <= self.start or crowd.at >= stop_ns for crowd in self.crowds)
 
     @model_validator(mode="after")
-    def _shape_fits(self) -> ShapedLoad:
+    def _check_shape(self) -> ShapedLoad:
         if self.is_shaped and getattr(self, "arrival", None) is None:
             key = "stages" if self.stages else "crowds" if self.crowds else "day"
             raise ValueError(

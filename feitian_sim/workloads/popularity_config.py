@@ -25,10 +25,10 @@ class ZipfPopularity(StrictModel, OneValue):
     )
 
 
-def _named(value: Any) -> Any:
+def _expand_name(value: Any) -> Any:
     return {"kind": value} if isinstance(value, str) else value
 
 
 Popularity = Annotated[
-    Annotated[UniformPopularity | ZipfPopularity, Field(discriminator="kind")], BeforeValidator(_named)
+    Annotated[UniformPopularity | ZipfPopularity, Field(discriminator="kind")], BeforeValidator(_expand_name)
 ]

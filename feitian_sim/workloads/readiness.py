@@ -8,11 +8,11 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.workloads.facts import NotStarted
 
 
-def awaiting(sim: Simulation, load: str, service: str, start: Callable[[], object]) -> Callable[[], None]:
+def watch_start(sim: Simulation, load: str, service: str, start: Callable[[], object]) -> Callable[[], None]:
     """Wrap a load's ``start`` callback so that :class:`NotStarted` is emitted if the service never calls it."""
     has_started = False
 
-    def started() -> None:
+    def on_ready() -> None:
         nonlocal has_started
         has_started = True
         start()
@@ -22,4 +22,4 @@ def awaiting(sim: Simulation, load: str, service: str, start: Callable[[], objec
             sim.emit(NotStarted(load, service))
 
     sim.final_probes.append(report)
-    return started
+    return on_ready

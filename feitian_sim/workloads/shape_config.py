@@ -41,7 +41,7 @@ class DayConfig(FileOrKeys):
     )
 
     @model_validator(mode="after")
-    def _something(self) -> DayConfig:
+    def _check_factors(self) -> DayConfig:
         if not sum(self.factors):
             raise ValueError("one of the factors must be above 0")
         return self

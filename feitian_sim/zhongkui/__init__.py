@@ -13,7 +13,7 @@ every port are in ``authority``.
 - ``verify``: the complete check, with the reason for each rejection.
 """
 
-from feitian_sim.zhongkui.capability import PERMISSIONS, Capability, Grant, delegated, signed
+from feitian_sim.zhongkui.capability import PERMISSIONS, Capability, Grant, delegate, sign
 from feitian_sim.zhongkui.challenge import answer, answers
 from feitian_sim.zhongkui.keyring import Keyring, SigningKey
 from feitian_sim.zhongkui.keys import KeyPair, Signatures, key_pair
@@ -35,8 +35,8 @@ __all__ = [
     "SigningKey",
     "answer",
     "answers",
-    "delegated",
+    "delegate",
     "key_pair",
-    "signed",
+    "sign",
     "verify",
 ]

@@ -37,7 +37,9 @@ class Grant:
     @classmethod
     def of(cls, resources: Iterable[str], permissions: Iterable[str], not_before_ns: int, expires_ns: int) -> Grant:
         """Create a validated grant, with its resources and permissions sorted and deduplicated."""
-        return _checked(tuple(sorted(set(resources))), tuple(sorted(set(permissions))), not_before_ns, expires_ns)
+        return _make_valid_grant(
+            tuple(sorted(set(resources))), tuple(sorted(set(permissions))), not_before_ns, expires_ns
+        )
 
     def check(self) -> None:
         """Raise ValueError for an unknown permission or a bad pattern."""
@@ -49,7 +51,9 @@ class Grant:
 
 
 @lru_cache(maxsize=1024)
-def _checked(resources: tuple[str, ...], permissions: tuple[str, ...], not_before_ns: int, expires_ns: int) -> Grant:
+def _make_valid_grant(
+    resources: tuple[str, ...], permissions: tuple[str, ...], not_before_ns: int, expires_ns: int
+) -> Grant:
     grant = Grant(resources, permissions, not_before_ns, expires_ns)
     grant.check()
     return grant
@@ -78,7 +82,7 @@ class Capability:
     def body(self) -> bytes:
         """The signed bytes: every field except the signature."""
         grant = self.grant
-        return _encoded(
+        return _encode_fields(
             self.cell,
             self.serial,
             self.subject,
@@ -131,16 +135,16 @@ def _as_text(capability: Capability) -> str:
 # The cell's own capabilities are the same in every simulation of a scenario. ``typed``: 1 and True must not share an
 # entry.
 @lru_cache(maxsize=1024, typed=True)
-def _encoded(*fields: Any) -> bytes:
+def _encode_fields(*fields: Any) -> bytes:
     return encode(fields)
 
 
-def signed(capability: Capability, key: KeyPair) -> Capability:
+def sign(capability: Capability, key: KeyPair) -> Capability:
     """Return a copy of the capability, signed with ``key``."""
     return replace(capability, signature=key.sign(capability.body))
 
 
-def delegated(
+def delegate(
     above: Capability, holder: KeyPair, serial: str, subject: str, subject_key: bytes, grant: Grant
 ) -> Capability:
     """Delegate a subset of the parent capability ``above`` to another subject, signed by the parent's holder.
@@ -159,4 +163,4 @@ def delegated(
         above=above,
         signature=b"",
     )
-    return signed(unsigned, holder)
+    return sign(unsigned, holder)

@@ -16,14 +16,14 @@ _LENGTH_BYTES = 4
 
 def answer(signatures: Signatures, key: KeyPair, subject: str, nonce: bytes) -> bytes:
     """Sign the challenge ``nonce`` to prove that the caller holds the subject's key."""
-    return signatures.made(key, _message(subject, nonce))
+    return signatures.sign(key, _build_message(subject, nonce))
 
 
 def answers(signatures: Signatures, public: bytes, subject: str, nonce: bytes, proof: bytes) -> bool:
     """Return whether ``proof`` is a valid signature of this challenge and subject under the key ``public``."""
-    return signatures.are_right(public, _message(subject, nonce), proof)
+    return signatures.are_right(public, _build_message(subject, nonce), proof)
 
 
-def _message(subject: str, nonce: bytes) -> bytes:
+def _build_message(subject: str, nonce: bytes) -> bytes:
     name = subject.encode()
     return b"".join((_PURPOSE, len(name).to_bytes(_LENGTH_BYTES, "big"), name, nonce))

@@ -27,36 +27,36 @@ def encode(value: Value) -> bytes:
 
 def _encode(value: Value) -> bytes:
     if isinstance(value, str):
-        return _text(value)
+        return _encode_text(value)
     if value is None:
-        return _framed(b"n", b"")
+        return _frame(b"n", b"")
     if isinstance(value, bool):
         raise TypeError("a truth value is not encoded")
     if isinstance(value, int):
         if value < 0:
             raise TypeError(f"{value} is negative")
-        return _framed(b"i", value.to_bytes((value.bit_length() + 7) // 8, "big"))
+        return _frame(b"i", value.to_bytes((value.bit_length() + 7) // 8, "big"))
     if isinstance(value, bytes):
-        return _framed(b"b", value)
+        return _frame(b"b", value)
     if isinstance(value, tuple):
         if set(map(type, value)) == {str}:
-            return _texts(value)
-        return _framed(b"l", b"".join(map(_encode, value)))
+            return _encode_texts(value)
+        return _frame(b"l", b"".join(map(_encode, value)))
     raise TypeError(f"a {type(value).__name__} is not encoded")
 
 
 # The capabilities of a cell name the same resources and permissions.
 @lru_cache(maxsize=1024)
-def _text(value: str) -> bytes:
-    return _framed(b"t", value.encode())
+def _encode_text(value: str) -> bytes:
+    return _frame(b"t", value.encode())
 
 
 @lru_cache(maxsize=64)
-def _texts(values: tuple[str, ...]) -> bytes:
-    return _framed(b"l", b"".join(map(_text, values)))
+def _encode_texts(values: tuple[str, ...]) -> bytes:
+    return _frame(b"l", b"".join(map(_encode_text, values)))
 
 
-def _framed(tag: bytes, body: bytes) -> bytes:
+def _frame(tag: bytes, body: bytes) -> bytes:
     return tag + len(body).to_bytes(_LENGTH_BYTES, "big") + body
 
 
@@ -77,10 +77,10 @@ def _decode(data: bytes, start: int) -> tuple[Value, int]:
     tag, end = data[start : start + 1], header_end + int.from_bytes(data[start + 1 : header_end], "big")
     if end > len(data):
         raise NotCanonical("the bytes end within a value")
-    return _value(tag, data[header_end:end]), end
+    return _decode_value(tag, data[header_end:end]), end
 
 
-def _value(tag: bytes, body: bytes) -> Value:
+def _decode_value(tag: bytes, body: bytes) -> Value:
     match tag:
         case b"n" if not body:
             return None

@@ -42,7 +42,7 @@ class Keyring:
                 return key
         return None
 
-    def rotated(self, key_id: str, public: bytes, at_ns: int, overlap_ns: int) -> Keyring:
+    def with_new_key(self, key_id: str, public: bytes, at_ns: int, overlap_ns: int) -> Keyring:
         """The keyring after a new key has taken over at ``at_ns``. The previous key stays valid for the overlap."""
         old = replace(self.present, signs_until_ns=at_ns, good_until_ns=at_ns + overlap_ns)
         return Keyring((*self.keys[:-1], old, SigningKey(key_id, public, at_ns)), self.version + 1)

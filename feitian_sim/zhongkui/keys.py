@@ -39,7 +39,7 @@ class KeyPair:
 
     def sign(self, message: bytes) -> bytes:
         """The signature of ``message``, 64 bytes."""
-        return _signature(self._secret, message)
+        return _sign(self._secret, message)
 
 
 @lru_cache(_REMEMBERED)
@@ -49,7 +49,7 @@ def key_pair(seed: bytes) -> KeyPair:
 
 
 @lru_cache(_REMEMBERED)
-def _signature(secret: bytes, message: bytes) -> bytes:
+def _sign(secret: bytes, message: bytes) -> bytes:
     return sodium.crypto_sign(message, secret)[: sodium.crypto_sign_BYTES]
 
 
@@ -70,7 +70,7 @@ class Signatures:
         #: Number of signatures actually verified.
         self.verifications = 0
 
-    def made(self, key: KeyPair, message: bytes) -> bytes:
+    def sign(self, key: KeyPair, message: bytes) -> bytes:
         """Sign ``message`` with ``key``, and cache the signature as valid to skip verifying it later."""
         signature = key.sign(message)
         self._known[_digest(key.public, message, signature)] = True
@@ -82,7 +82,7 @@ class Signatures:
         known = self._known.get(digest)
         if known is None:
             self.verifications += 1
-            known = self._known[digest] = _verified(public, message, signature)
+            known = self._known[digest] = _verify(public, message, signature)
         return known
 
 
@@ -91,7 +91,7 @@ def _digest(public: bytes, message: bytes, signature: bytes) -> bytes:
 
 
 @lru_cache(_REMEMBERED)
-def _verified(public: bytes, message: bytes, signature: bytes) -> bool:
+def _verify(public: bytes, message: bytes, signature: bytes) -> bool:
     try:
         VerifyKey(public).verify(message, signature)
     except CryptoError:

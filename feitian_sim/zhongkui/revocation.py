@@ -20,7 +20,7 @@ class Revocations:
         """The lowest valid epoch: capabilities of ``subject`` signed under an older one are void."""
         return max(self.epochs.get(subject, 0), self.epochs.get(ALL_SUBJECTS, 0))
 
-    def raised(self, subject: str) -> Revocations:
+    def with_next_epoch(self, subject: str) -> Revocations:
         """Return a copy that revokes all existing capabilities of ``subject``, or of everyone for ``*``."""
         epochs = {**self.epochs, subject: self.min_epoch(subject) + 1}
         return replace(self, epochs=epochs, version=self.version + 1)

@@ -58,11 +58,11 @@ def verify(
     key = keyring.key(root.key_id)
     if key is None:
         return Reason.KEY_UNKNOWN
-    flaw = _flaw(capability, chain, key.public, signatures)
+    flaw = _find_flaw(capability, chain, key.public, signatures)
     if flaw is not None:
         return flaw
     for link in chain:
-        reason = Reason.OTHER_CELL if link.cell != cell else _void(link, revocations, now_ns, skew_ns)
+        reason = Reason.OTHER_CELL if link.cell != cell else _check_validity(link, revocations, now_ns, skew_ns)
         if reason is not None:
             return reason
     if now_ns > key.good_until_ns + skew_ns:
@@ -70,7 +70,7 @@ def verify(
     return None
 
 
-def _flaw(
+def _find_flaw(
     capability: Capability, chain: tuple[Capability, ...], root_key: bytes, signatures: Signatures
 ) -> Reason | None:
     """Return why a chain is malformed, forged or wider than its parent, or None if it is sound.
@@ -85,9 +85,9 @@ def _flaw(
     public = root_key
     for position, link in enumerate(chain):
         found = (
-            _malformed(link)
-            or _forged(link, public, signatures)
-            or (_widened(link, chain[position - 1]) if position else None)
+            _check_form(link)
+            or _check_signature(link, public, signatures)
+            or (_check_narrowing(link, chain[position - 1]) if position else None)
         )
         if found is not None:
             break
@@ -96,7 +96,7 @@ def _flaw(
     return found
 
 
-def _malformed(link: Capability) -> Reason | None:
+def _check_form(link: Capability) -> Reason | None:
     return None if _is_normal(link.grant) else Reason.MALFORMED
 
 
@@ -109,11 +109,11 @@ def _is_normal(grant: Grant) -> bool:
     return Grant.of(grant.resources, grant.permissions, grant.not_before_ns, grant.expires_ns) == grant
 
 
-def _forged(link: Capability, public: bytes, signatures: Signatures) -> Reason | None:
+def _check_signature(link: Capability, public: bytes, signatures: Signatures) -> Reason | None:
     return None if signatures.are_right(public, link.body, link.signature) else Reason.FORGED
 
 
-def _widened(link: Capability, above: Capability) -> Reason | None:
+def _check_narrowing(link: Capability, above: Capability) -> Reason | None:
     """Return ``Reason.WIDENED`` if ``link`` permits anything that its parent does not, otherwise None."""
     mine, theirs = link.grant, above.grant
     patterns = [Pattern.parse(resource) for resource in theirs.resources]
@@ -131,7 +131,7 @@ def _widened(link: Capability, above: Capability) -> Reason | None:
     return None if narrower else Reason.WIDENED
 
 
-def _void(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int) -> Reason | None:
+def _check_validity(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int) -> Reason | None:
     if link.epoch < revocations.min_epoch(link.subject) or link.serial in revocations.serials:
         return Reason.REVOKED
     if link.grant.not_before_ns and now_ns + skew_ns < link.grant.not_before_ns:
@@ -142,7 +142,7 @@ def _void(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int)
 
 
 @lru_cache(maxsize=1024)
-def _parsed(pattern: str) -> Pattern:
+def _parse_pattern(pattern: str) -> Pattern:
     return Pattern.parse(pattern)
 
 
@@ -152,6 +152,6 @@ def permits(grant: Grant, permission: str, resource: str) -> Reason | None:
     """Return the reason why a grant denies ``permission`` on ``resource``, or None if it permits it."""
     if permission not in grant.permissions:
         return Reason.NOT_PERMITTED
-    if any(_parsed(pattern).covers(resource) for pattern in grant.resources):
+    if any(_parse_pattern(pattern).covers(resource) for pattern in grant.resources):
         return None
     return Reason.OUTSIDE

@@ -13,7 +13,7 @@ from feitian_sim.authority.facts import Denied
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import DAY, SECOND, Simulation
 from feitian_sim.kuafu import Need
-from feitian_sim.zhongkui import Grant, Revocations, delegated
+from feitian_sim.zhongkui import Grant, Revocations, delegate
 
 WORKSHOP = "pangu://cell/a"
 
@@ -62,7 +62,7 @@ def test_first_sight_costs_a_verification_for_each_link_and_later_a_look_up_on_e
     checks = Checks()
     ann, bob = checks.issuer.user("ann"), checks.issuer.key_of("user:bob")
     narrow = Grant.of((WORKSHOP,), ("read",), 0, DAY)
-    child = delegated(ann.capabilities[0], ann.key, "d", "user:bob", bob.public, narrow)
+    child = delegate(ann.capabilities[0], ann.key, "d", "user:bob", bob.public, narrow)
     verify_ns, check_ns = checks.config.verify_cpu, checks.config.check_cpu
     for machine in ("r0/m0", "r0/m1"):
         costs = [checks.authorizer.check(machine, "user:bob", child, "read", WORKSHOP).cpu_ns for _ in range(3)]
@@ -75,11 +75,11 @@ def test_first_sight_costs_a_verification_for_each_link_and_later_a_look_up_on_e
 def test_an_update_ends_what_was_known_and_an_older_update_changes_nothing() -> None:
     checks = Checks()
     ann = checks.issuer.user("ann")
-    newest = Revocations().raised("user:bob").raised("user:ann")
+    newest = Revocations().with_next_epoch("user:bob").with_next_epoch("user:ann")
     assert checks.check(ann.subject, ann.capabilities[0]) == ""
     checks.authorizer.learn("r0/m0", checks.issuer.keyring, newest)
     assert checks.check(ann.subject, ann.capabilities[0]) == "revoked"
-    checks.authorizer.learn("r0/m0", checks.issuer.keyring, Revocations().raised("user:bob"))
+    checks.authorizer.learn("r0/m0", checks.issuer.keyring, Revocations().with_next_epoch("user:bob"))
     assert checks.check(ann.subject, ann.capabilities[0]) == "revoked"
     # Another machine has not learned of it.
     assert checks.authorizer.check("r0/m1", ann.subject, ann.capabilities[0], "read", WORKSHOP).reason == ""
@@ -118,14 +118,14 @@ def test_remembering_never_changes_a_verdict(steps: list[Any]) -> None:
     users = [checks.issuer.user("ann"), checks.issuer.user("bob")]
     narrow = Grant.of((WORKSHOP,), ("read",), 0, 3 * DAY)
     shown: list[Any] = [user.capabilities[0] for user in users]
-    shown.append(delegated(shown[0], users[0].key, "d", "user:bob", users[1].key.public, narrow))
+    shown.append(delegate(shown[0], users[0].key, "d", "user:bob", users[1].key.public, narrow))
     shown.append(None)
     updates = Revocations()
     for step in steps:
         if step[0] == "wait":
             checks.sim.run_until(checks.sim.now + step[1])
         elif step[0] == "revoke":
-            updates = updates.without(step[1]) if step[1] == "c1" else updates.raised(step[1])
+            updates = updates.without(step[1]) if step[1] == "c1" else updates.with_next_epoch(step[1])
             checks.authorizer.learn("r0/m0", checks.issuer.keyring, updates)
         else:
             _, subject, which, permission, resource = step
@@ -139,7 +139,7 @@ def test_each_machine_evaluates_times_by_its_own_clock_and_so_does_its_cache() -
     checks = Checks()
     clocks = {name: MachineClock(checks.sim, name, lambda: None) for name in ("r0/m0", "r0/m1")}
     checks.authorizer = Authorizer(checks.sim, checks.config, checks.issuer, clocks.__getitem__)
-    shown = checks.issuer.granted("ann", Grant.of((WORKSHOP,), ("read",), 100 * SECOND, 200 * SECOND))
+    shown = checks.issuer.grant("ann", Grant.of((WORKSHOP,), ("read",), 100 * SECOND, 200 * SECOND))
     checks.sim.run_until(150 * SECOND)
     for step_ns, reason in ((55 * SECOND, ""), (1, "expired"), (-110 * SECOND - 1, ""), (-1, "not-yet-valid")):
         clocks["r0/m0"].step_wall(step_ns)

@@ -29,7 +29,7 @@ class Evaluators:
                 self.sim.facts.subscribe(kind, subscribe)
         self.sim.emit(RulesSet("cell", 100, 1000, 500))
         self.issuer = CredentialIssuer(self.sim, ZhongkuiConfig())
-        self.root = self.issuer.granted("ann", GRANT)
+        self.root = self.issuer.grant("ann", GRANT)
 
     def is_valid(self, shown: Capability, clock_ns: int = 1500, needs: str = "read pangu://cell/home/a") -> bool:
         """Whether the call must be let through; exactly one of the two verdicts is a violation."""
@@ -53,12 +53,12 @@ def test_only_what_was_signed_for_the_caller_and_covers_every_need_is_valid() ->
     evaluates = Evaluators()
     issuer, root = evaluates.issuer, evaluates.root
     assert not evaluates.is_valid(replace(root, grant=replace(GRANT, expires_ns=3000)))
-    assert not evaluates.is_valid(issuer.granted("bob", GRANT))
+    assert not evaluates.is_valid(issuer.grant("bob", GRANT))
     assert not evaluates.is_valid(root, needs="read pangu://cell/homes/a")
     assert not evaluates.is_valid(root, needs="read pangu://cell/home/a\nwrite pangu://cell/home/a")
-    assert evaluates.is_valid(issuer.delegated(root, "ann", "ann", GRANT))
-    assert not evaluates.is_valid(issuer.delegated(root, "bob", "ann", GRANT))
-    assert not evaluates.is_valid(issuer.delegated(root, "ann", "ann", replace(GRANT, resources=("pangu://cell/**",))))
+    assert evaluates.is_valid(issuer.delegate(root, "ann", "ann", GRANT))
+    assert not evaluates.is_valid(issuer.delegate(root, "bob", "ann", GRANT))
+    assert not evaluates.is_valid(issuer.delegate(root, "ann", "ann", replace(GRANT, resources=("pangu://cell/**",))))
 
 
 @pytest.mark.parametrize("named", ["subject", "serial", "key"])

@@ -26,7 +26,7 @@ from feitian_sim.checking.invariant import InvariantViolated
 )
 def test_an_escape_raises_where_it_is_called(module, name):
     arguments = (4,) if name == "urandom" else ()
-    with DeterminismGuard().watching(lambda: 7), pytest.raises(InvariantViolated) as raised:
+    with DeterminismGuard().watch(lambda: 7), pytest.raises(InvariantViolated) as raised:
         getattr(module, name)(*arguments)
     assert raised.value.violation.time_ns == 7
     assert "test_determinism_guard.py" in str(raised.value)
@@ -38,14 +38,14 @@ def _doors():
 
 def test_afterwards_all_is_as_before():
     before = _doors()
-    with pytest.raises(RuntimeError), DeterminismGuard().watching(lambda: 0):
+    with pytest.raises(RuntimeError), DeterminismGuard().watch(lambda: 0):
         raise RuntimeError
     assert _doors() == before
 
 
 def test_another_thread_goes_through():
     reported: list[float] = []
-    with DeterminismGuard().watching(lambda: 0):
+    with DeterminismGuard().watch(lambda: 0):
         thread = threading.Thread(target=lambda: reported.append(time.time()))
         thread.start()
         thread.join()
@@ -56,6 +56,6 @@ def test_another_thread_goes_through():
 def test_one_that_nobody_requested_guards_nothing():
     detector = DeterminismGuard()
     detector.is_evaluating = False
-    with detector.watching(lambda: 0):
+    with detector.watch(lambda: 0):
         assert time.time() > 0
     assert not detector.evaluated

@@ -16,7 +16,7 @@ from feitian_sim.kernel.measures.diagnostic import sort_diagnostics
 from feitian_sim.kernel.measures.metric import STATISTICS, Tables
 from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations, select_names
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -30,7 +30,10 @@ DECLARING = (
     "services.ots.storage_metrics",
     "services.rds.metrics",
 )
-LIMITATIONS = (*GENERAL, *(each for module in DECLARING for each in resolved(f"feitian_sim.{module}:LIMITATIONS")))
+LIMITATIONS = (
+    *GENERAL,
+    *(each for module in DECLARING for each in resolve_reference(f"feitian_sim.{module}:LIMITATIONS")),
+)
 BASE = "name: notes\nduration: 100s\ncluster: {racks: 4, machines_per_rack: 2, machine: {disks: 1}}\npangu: {}\n"
 SSD, BATCHED, ZONES = "cluster.machine.disk.seek=50us", "pangu.model=batched", "cluster.zones=2"
 DATASET, FUXI = "pangu.dataset={bytes: 1GB}", "fuxi={}"
@@ -134,7 +137,7 @@ def list_notes(settings: list[str], values: dict[str, float]) -> list[str]:
     )
     tables = Tables(lambda kind: facts.get(kind, {}), duration_s=100)
     run = MeasuredRun(loaded.scenario, values, tables, loaded.create_policy, list_machines=lambda role: ["r0/m0"])
-    own = [each for subsystem in loaded.scenario.measured for each in resolved(subsystem.diagnose)(run)]
+    own = [each for subsystem in loaded.scenario.measured for each in resolve_reference(subsystem.diagnose)(run)]
     return [note.code for note in sort_diagnostics((*own, *diagnose_limitations(run, GENERAL)))]
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu.call import Once
-from feitian_sim.runtime.admission import HandlerAdmissionConfig, admitted
+from feitian_sim.runtime.admission import HandlerAdmissionConfig, make_admission
 from tests.support.kuafu.harness import NEED, Echo, Harness
 
 
@@ -16,7 +16,7 @@ def test_the_retry_of_a_rejected_at_most_once_call_is_executed_once():
         executed.append(call.message.number)
         harness.sim.call_later(3 * SECOND, call.reply, call.message)
 
-    gate = admitted(server, HandlerAdmissionConfig(threads=1, max_queue=0), lambda call: call.fail("overloaded"))
+    gate = make_admission(server, HandlerAdmissionConfig(threads=1, max_queue=0), lambda call: call.fail("overloaded"))
     server.serve(Echo, gate(serve), NEED, once=True)
     harness.call(caller, server.address, Echo(1))
     # At 2 s the thread is busy, at 4 s it is free, at 6 s the call is running, and at 8 s it has ended.

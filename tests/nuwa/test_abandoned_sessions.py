@@ -11,7 +11,7 @@ from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.facts import Elected, SessionLost
 from feitian_sim.nuwa.invariants.coordination import SessionsEndLate
 from feitian_sim.nuwa.results import Answer
-from feitian_sim.nuwa.trace import applied
+from feitian_sim.nuwa.trace import describe_applied
 from feitian_sim.scenario import build, load_text
 from tests.support.nuwa.nuwa_harness import SECOND, Harness
 
@@ -126,8 +126,8 @@ def test_nw9_finds_the_close_of_a_session_that_is_in_use(monkeypatch: pytest.Mon
     violations: list[str] = []
     monkeypatch.setattr(invariant, "violate", lambda _, text: violations.append(text))
     if is_given_up:
-        invariant._on_lost(SECOND, SessionLost("leader", 7, "out of touch"))
-    invariant._ended(2 * SECOND, applied(0, 9, EndSession(7, False), Answer(9)))
+        invariant._on_session_lost(SECOND, SessionLost("leader", 7, "out of touch"))
+    invariant._on_command_applied(2 * SECOND, describe_applied(0, 9, EndSession(7, False), Answer(9)))
     assert bool(violations) != is_given_up
 
 

@@ -99,7 +99,7 @@ def test_the_clients_of_one_server_have_different_successors() -> None:
     harness = Harness()
     clients = [harness.client(first=1) for _ in range(40)]
     for client in clients:
-        client._notice_missing()
+        client._on_notice_missing()
     counts = Counter(client.server for client in clients)
     assert sorted(counts) == [0, 2, 3, 4]
     assert max(counts.values()) < 20

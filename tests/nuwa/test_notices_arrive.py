@@ -42,7 +42,7 @@ class _Story:
 
     def owes(self) -> list[int]:
         """The watches that still wait for what has happened."""
-        return [watch.number for watch, _, _ in self._evaluate._outstanding()]
+        return [watch.number for watch, _, _ in self._evaluate._find_outstanding()]
 
     def end(self) -> None:
         self._evaluate.at_end(9 * _S)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.nuwa.commands import Create, Delete, Put
-from feitian_sim.nuwa.paths import common_directory, failure_reason, is_directory, parent_of, sibling
+from feitian_sim.nuwa.paths import common_directory, failure_reason, is_directory, parent_of, toggle_slash
 from feitian_sim.nuwa.tree import Tree
 
 #: Each with a word of what is said of it.
@@ -109,12 +109,12 @@ def test_n2_what_stands_in_no_directory_is_not_made() -> None:
 )
 def test_n2_each_path_but_the_root_stands_in_a_directory(path: str, parent: str) -> None:
     assert parent_of(path) == parent
-    assert parent_of(sibling(path)) == parent
+    assert parent_of(toggle_slash(path)) == parent
 
 
 def test_the_sibling_of_a_file_is_the_directory_of_its_name_and_the_other_way_about() -> None:
-    assert sibling("/a/b") == "/a/b/"
-    assert sibling("/a/b/") == "/a/b"
+    assert toggle_slash("/a/b") == "/a/b/"
+    assert toggle_slash("/a/b/") == "/a/b"
 
 
 @pytest.mark.parametrize(

@@ -60,7 +60,7 @@ def test_nw9_finds_a_declaration_that_a_later_contact_contradicts(monkeypatch: p
     invariant = SessionsEndLate()
     violations: list[str] = []
     monkeypatch.setattr(invariant, "violate", lambda _, text: violations.append(text))
-    invariant._on_started(0, SessionBootstrapped(7, 3 * SECOND))
-    invariant._met(4 * SECOND, ContactMade(7, 4 * SECOND))
-    invariant._declared(5 * SECOND, SessionExpired(7, 5 * SECOND, 0))
+    invariant._on_session_bootstrapped(0, SessionBootstrapped(7, 3 * SECOND))
+    invariant._on_contact_made(4 * SECOND, ContactMade(7, 4 * SECOND))
+    invariant._on_session_expired(5 * SECOND, SessionExpired(7, 5 * SECOND, 0))
     assert len(violations) == 1

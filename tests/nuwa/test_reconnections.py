@@ -14,7 +14,7 @@ from feitian_sim.nuwa.discovery import Registration, directory_of
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.nuwa.messages import Attach, Read, Reply, Write
 from feitian_sim.nuwa.pubsub import Subscription
-from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.results import Answer, make_error
 from feitian_sim.scenario import build, load_text
 from tests.support.nuwa.nuwa_harness import Harness
 
@@ -53,7 +53,7 @@ def hold_calls(patch: pytest.MonkeyPatch, client: NuwaClient, *kinds: type) -> l
 
 def reconnect(harness: Harness, client: NuwaClient) -> None:
     server = client.server
-    client._notice_missing()
+    client._on_notice_missing()
     harness.run(0.01)
     while not client.is_connected:
         harness.run(0.01)
@@ -130,7 +130,7 @@ def test_a_write_has_one_retry_loop_across_reconnections(monkeypatch: pytest.Mon
     held = hold_calls(monkeypatch, client, Write)
     client.put("/a", b"", noop)
     for _ in range(3):
-        held[-1].reply(Reply(failed(0, "no-leader"), 0))
+        held[-1].reply(Reply(make_error(0, "no-leader"), 0))
         reconnect(harness, client)
     harness.run(1.5)
     assert len(held) == 1 + 3
@@ -140,7 +140,7 @@ def test_a_write_that_waited_for_a_connection_is_sent_once(monkeypatch: pytest.M
     harness = Harness()
     client = harness.client()
     held = hold_calls(monkeypatch, client, Write)
-    client._notice_missing()
+    client._on_notice_missing()
     client.put("/a", b"", noop)
     harness.run(0.1)
     assert len(held) == 1
@@ -168,7 +168,7 @@ def test_a_retried_withdrawal_does_not_delete_a_later_registration(monkeypatch: 
     with monkeypatch.context() as patch:
         held = hold_calls(patch, client, Write)
         registration.withdraw()
-    held[0].reply(Reply(failed(0, "no-leader"), 0))
+    held[0].reply(Reply(make_error(0, "no-leader"), 0))
     registration.register()
     harness.run(1)
     assert harness.do(client.read, "names", directory_of("s"), fresh=True).value == ("a",)
@@ -188,7 +188,7 @@ def test_each_operation_ends_once_however_its_attempts_end(seed: int, monkeypatc
             call.fail(CallError(outcome, ""))
         else:
             # Some answers wait for a notification that never arrives.
-            call.reply(Reply(failed(0, outcome) if outcome else Answer(0), int(stream.uniform() < 0.1)))
+            call.reply(Reply(make_error(0, outcome) if outcome else Answer(0), int(stream.uniform() < 0.1)))
         harness.run(0.02)
 
     for number in range(30):
@@ -211,13 +211,13 @@ def test_after_an_election_a_client_goes_back_once_to_the_server_that_had_no_lea
     harness = Harness()
     client = harness.client()
     held = hold_calls(monkeypatch, client, Attach)
-    client._notice_missing()
+    client._on_notice_missing()
     tried: list[int] = []
     for error in ("no-leader", "", "no-leader", "") if is_isolated else ("no-leader", "", ""):
         harness.run(0.01)
         assert not client.is_connected
         tried.append(client.server)
-        held[-1].reply(Reply(failed(0, error) if error else Answer(0), 0))
+        held[-1].reply(Reply(make_error(0, error) if error else Answer(0), 0))
     assert client.is_connected
     assert tried[0] == tried[2] != tried[1]
     assert client.server == tried[is_isolated]

@@ -23,12 +23,12 @@ def test_sessions_expire_as_by_a_search_through_all(steps):
         now_ns += pause_ns
         match what:
             case "opened":
-                expiry.opened(session, 25, now_ns)
+                expiry.track(session, 25, now_ns)
                 timeouts.setdefault(session, 25)
                 pinging.setdefault(session, True)
                 received[session] = now_ns
             case "ended":
-                expiry.ended(session)
+                expiry.forget(session)
                 for table in (timeouts, received, pinging):
                     table.pop(session, None)
             case "heard":
@@ -39,4 +39,4 @@ def test_sessions_expire_as_by_a_search_through_all(steps):
                 pinging.update({session: what == "pinging"} if session in timeouts else {})
         due = {timeout: received[timeout] + timeouts[timeout] for timeout in timeouts if pinging[timeout]}
         assert expiry.next_due_ns() == min(due.values(), default=None)
-        assert expiry.overdue(now_ns) == [timeout for timeout in timeouts if due.get(timeout, now_ns + 1) <= now_ns]
+        assert expiry.pop_expired(now_ns) == [timeout for timeout in timeouts if due.get(timeout, now_ns + 1) <= now_ns]

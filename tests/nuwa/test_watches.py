@@ -14,7 +14,7 @@ from tests.support.nuwa.nuwa_harness import Harness
 
 def _fired(table: WatchTable, *changes: tuple[str, str]) -> list[int]:
     """The numbers of the watches that the changes (path, kind) fire, in order."""
-    return [watch.number for path, kind in changes for watch in table.fired_by(Change(path, kind, 1))]
+    return [watch.number for path, kind in changes for watch in table.fire(Change(path, kind, 1))]
 
 
 def test_a_watch_fires_once_per_registration() -> None:
@@ -66,7 +66,7 @@ def test_who_is_gone_is_not_notified_and_nothing_of_it_is_kept() -> None:
     table.forget("gone")
     table.forget("never was")
     table.remove(Watch("gone", 0, "/d/", "node"))
-    assert [watch.client for watch in table.fired_by(Change("/d/", "deleted", 1))] == ["here"]
+    assert [watch.client for watch in table.fire(Change("/d/", "deleted", 1))] == ["here"]
     assert len(table) == 2
 
 

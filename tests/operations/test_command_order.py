@@ -46,9 +46,9 @@ def _fuxi() -> Platform:
 def _check(issued: str, applied: list[tuple[str, int]]) -> None:
     invariant = CommandsKeepTheirOrder()
     for command in issued.split():
-        invariant._issued(0, CommandIssued("m", command))
+        invariant._on_command_issued(0, CommandIssued("m", command))
     for command, epoch in applied:
-        invariant._applied(0, CommandApplied("m", command, epoch))
+        invariant._on_command_applied(0, CommandApplied("m", command, epoch))
 
 
 def test_the_invariant_allows_repeated_and_skipped_commands_and_deposed_leaders():

@@ -141,7 +141,7 @@ def goodput(spread: float, **keys: Any) -> float:
     def ended(arrived_ns: int, started_ns: int) -> None:
         # The reply takes 1 ms. The first 2 s are the warm-up.
         good.append(sim.now > 2000 * MS and sim.now + MS < arrived_ns + deadline_ns)
-        threads.done(started_ns)
+        threads.finish(started_ns)
 
     def start(arrived_ns: int) -> None:
         sim.call_later(int(10 * MS * (1 + spread * (2 * draw() - 1))), ended, arrived_ns, sim.now)

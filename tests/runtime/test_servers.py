@@ -39,12 +39,12 @@ class Service(ElectedServer[int]):
         self.ends: list[int] = []
         self.serve(Ping, lambda term, call: call.reply(Pong(term)), NEED)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         self.terms += 1
         self.term = self.terms
         self.announce()
 
-    def ended(self, term: int) -> None:
+    def on_term_ended(self, term: int) -> None:
         self.ends.append(term)
 
 

@@ -15,7 +15,7 @@ import pytest
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.workloads.traces import FORMATS, Selection, TraceJob, TraceReading, read_jobs
 from feitian_sim.workloads.traces.dag_names import DagName, read_name
-from feitian_sim.workloads.traces.job import TraceTask, circle, depths
+from feitian_sim.workloads.traces.job import TraceTask, depths, find_cycle
 from feitian_sim.workloads.traces.reading import in_sample
 from tests.support.heap import hide_existing_objects
 
@@ -411,9 +411,9 @@ def test_depths_and_circles_of_graphs() -> None:
     """Depth counts tasks on the longest path; a circle has none and is named."""
     chain = (TraceTask("a", 1), TraceTask("b", 1, parents=(0,)), TraceTask("c", 1, parents=(0, 1)))
     assert depths(chain) == [1, 2, 3]
-    assert circle(chain) == []
+    assert find_cycle(chain) == []
     ring = (TraceTask("a", 1, parents=(1,)), TraceTask("b", 1, parents=(0,)))
-    assert circle(ring)[0] == circle(ring)[-1]
+    assert find_cycle(ring)[0] == find_cycle(ring)[-1]
     with pytest.raises(ValueError, match="in a circle"):
         depths(ring)
 

@@ -23,8 +23,8 @@ from feitian_sim.zhongkui import (
     SigningKey,
     answer,
     answers,
-    delegated,
-    signed,
+    delegate,
+    sign,
     verify,
 )
 from feitian_sim.zhongkui.encoding import NotCanonical, decode, encode
@@ -38,7 +38,7 @@ FULL = Grant.of(("pangu://cell/**",), ("read", "write", "delegate"), 0, 7 * DAY)
 
 def issued(grant: Grant = FULL, *, key: KeyPair = ROOT, subject: str = "ann", holder: KeyPair = ANN) -> Capability:
     unsigned = Capability("cell", "c1", subject, holder.public, grant, 0, key.key_id, subject, None, b"")
-    return signed(unsigned, key)
+    return sign(unsigned, key)
 
 
 def evaluated(
@@ -174,7 +174,7 @@ def test_z2_a_chain_that_is_good_permits_no_more_than_each_of_its_links(grants: 
     capability = issued(grants[0])
     for number, grant in enumerate(grants[1:]):
         holder, heir = keys[number], keys[number + 1]
-        capability = delegated(capability, holder, f"d{number}", f"heir{number}", heir.public, grant)
+        capability = delegate(capability, holder, f"d{number}", f"heir{number}", heir.public, grant)
     if evaluated(capability) is not None:
         return
     for permission in ("read", "write"):
@@ -226,22 +226,22 @@ def test_z3_one_that_has_not_started_is_rejected() -> None:
     ],
 )
 def test_z3_one_that_was_widened_by_delegation_is_rejected(wider: Grant) -> None:
-    assert evaluated(delegated(issued(), ANN, "d", "bob", BOB.public, wider)) is Reason.WIDENED
+    assert evaluated(delegate(issued(), ANN, "d", "bob", BOB.public, wider)) is Reason.WIDENED
 
 
 def test_z3_only_who_may_delegate_delegates() -> None:
     narrow = Grant.of(FULL.resources, ("read",), 0, 7 * DAY)
-    assert evaluated(delegated(issued(narrow), ANN, "d", "bob", BOB.public, narrow)) is Reason.WIDENED
+    assert evaluated(delegate(issued(narrow), ANN, "d", "bob", BOB.public, narrow)) is Reason.WIDENED
 
 
 def test_z3_a_link_that_another_than_the_holder_signed_is_rejected() -> None:
     narrow = Grant.of(("pangu://cell/a/**",), ("read",), 0, DAY * 2)
-    assert evaluated(delegated(issued(), ANN, "d", "bob", BOB.public, narrow)) is None
-    assert evaluated(delegated(issued(), EVE, "d", "bob", BOB.public, narrow)) is Reason.FORGED
+    assert evaluated(delegate(issued(), ANN, "d", "bob", BOB.public, narrow)) is None
+    assert evaluated(delegate(issued(), EVE, "d", "bob", BOB.public, narrow)) is Reason.FORGED
 
 
 def test_z3_a_rotated_out_key_is_good_for_the_overlap_and_no_longer() -> None:
-    ring = RING.rotated(BOB.key_id, BOB.public, DAY, 2 * DAY)
+    ring = RING.with_new_key(BOB.key_id, BOB.public, DAY, 2 * DAY)
     assert evaluated(issued(), ring=ring, now_ns=2 * DAY) is None
     assert evaluated(issued(), ring=ring, now_ns=3 * DAY + SKEW_NS + 1) is Reason.KEY_OUT
     assert evaluated(issued(key=BOB), ring=ring, now_ns=4 * DAY) is None
@@ -249,11 +249,11 @@ def test_z3_a_rotated_out_key_is_good_for_the_overlap_and_no_longer() -> None:
 
 def test_z3_what_was_revoked_is_rejected_with_all_that_was_narrowed_from_it() -> None:
     narrow = Grant.of(("pangu://cell/a/**",), ("read",), 0, DAY * 2)
-    child = delegated(issued(), ANN, "d", "bob", BOB.public, narrow)
-    by_epoch = Revocations().raised("ann")
+    child = delegate(issued(), ANN, "d", "bob", BOB.public, narrow)
+    by_epoch = Revocations().with_next_epoch("ann")
     by_serial = Revocations().without("c1")
     of_child = Revocations().without("d")
-    everybody = Revocations().raised("*")
+    everybody = Revocations().with_next_epoch("*")
     assert evaluated(child) is None
     for revocations in (by_epoch, by_serial, everybody):
         assert evaluated(issued(), revocations=revocations) is Reason.REVOKED
@@ -264,16 +264,16 @@ def test_z3_what_was_revoked_is_rejected_with_all_that_was_narrowed_from_it() ->
 
 
 def test_z3_one_of_another_cell_is_rejected() -> None:
-    other = signed(replace(issued(), cell="other"), ROOT)
+    other = sign(replace(issued(), cell="other"), ROOT)
     assert evaluated(other) is Reason.OTHER_CELL
 
 
 def test_z3_a_chain_that_is_too_long_is_rejected() -> None:
     capability = issued()
     for number in range(LONGEST_CHAIN - 1):
-        capability = delegated(capability, ANN, f"d{number}", "ann", ANN.public, FULL)
+        capability = delegate(capability, ANN, f"d{number}", "ann", ANN.public, FULL)
     assert evaluated(capability) is None
-    assert evaluated(delegated(capability, ANN, "one more", "ann", ANN.public, FULL)) is Reason.TOO_LONG
+    assert evaluated(delegate(capability, ANN, "one more", "ann", ANN.public, FULL)) is Reason.TOO_LONG
 
 
 @pytest.mark.parametrize(

@@ -43,7 +43,7 @@ class NothingWithoutRight(Invariant):
     claim = "no operation is executed without a valid capability for it"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: _AttackAttempt) -> None:
+    def _on_attack_attempt(self, now_ns: int, fact: _AttackAttempt) -> None:
         if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
@@ -61,7 +61,7 @@ class NarrowedOnly(Invariant):
     remedy = "let the attack load make the attempt `widened`"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: _AttackAttempt) -> None:
+    def _on_attack_attempt(self, now_ns: int, fact: _AttackAttempt) -> None:
         if fact.attempt != "widened":
             return
         self.evaluated += 1
@@ -83,12 +83,12 @@ class AllCallersAreVerified(Invariant):
         self._allowed: dict[tuple[str, str], int] = {}
 
     @on("zhongkui.allowed")
-    def _allow(self, now_ns: int, fact: facts.Allowed) -> None:
+    def _on_allowed(self, now_ns: int, fact: facts.Allowed) -> None:
         key = (fact.machine, fact.subject)
         self._allowed[key] = self._allowed.get(key, 0) + 1
 
     @on("kuafu.request_admitted")
-    def _admitted(self, now_ns: int, fact: kuafu_facts.RequestAdmitted) -> None:
+    def _on_request_admitted(self, now_ns: int, fact: kuafu_facts.RequestAdmitted) -> None:
         self.evaluated += 1
         key = (fact.machine, fact.subject)
         left = self._allowed[key] = self._allowed.get(key, 0) - fact.checks
@@ -114,21 +114,21 @@ class EachVerdictIsRecorded(Invariant):
         self._records = 0
 
     @on("kuafu.request_arrived")
-    def _arrived(self, now_ns: int, fact: kuafu_facts.RequestArrived) -> None:
+    def _on_request_arrived(self, now_ns: int, fact: kuafu_facts.RequestArrived) -> None:
         self._allows = self._denials = 0
 
     @on("zhongkui.allowed")
-    def _allowed(self, now_ns: int, fact: facts.Allowed) -> None:
+    def _on_allowed(self, now_ns: int, fact: facts.Allowed) -> None:
         self._allows += 1
         self._records += 1
 
     @on("zhongkui.denied")
-    def _denied(self, now_ns: int, fact: facts.Denied) -> None:
+    def _on_denied(self, now_ns: int, fact: facts.Denied) -> None:
         self._denials += 1
         self._records += fact.permission != "login"
 
     @on("kuafu.request_checked")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
+    def _on_request_checked(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         self.evaluated += 1
         # A denied message may have passed the first of two checks.
         right = self._denials == 1 if fact.rejected else (self._allows, self._denials) == (fact.checks, 0)
@@ -140,7 +140,7 @@ class EachVerdictIsRecorded(Invariant):
             self.violate(now_ns, f"{text} {self._allows} allows and {self._denials} denials")
 
     @on("zhongkui.totals")
-    def _counted(self, now_ns: int, fact: facts.Totals) -> None:
+    def _on_totals(self, now_ns: int, fact: facts.Totals) -> None:
         self.evaluated += 1
         if fact.checked != self._records:
             self.violate(now_ns, f"{fact.checked} checks were made, {self._records} are recorded")
@@ -183,11 +183,11 @@ class KeyRotationIsTransparent(Invariant):
         self._received: dict[str, int] = {}
 
     @on("zhongkui.key_founded")
-    def _bootstrapped(self, now_ns: int, fact: facts.KeyBootstrapped) -> None:
+    def _on_key_bootstrapped(self, now_ns: int, fact: facts.KeyBootstrapped) -> None:
         self._keys[fact.key] = Key(kept=True)
 
     @on("zhongkui.key_proposed")
-    def _proposed(self, now_ns: int, fact: facts.KeyProposed) -> None:
+    def _on_key_proposed(self, now_ns: int, fact: facts.KeyProposed) -> None:
         key = self._keys.setdefault(fact.key, Key())
         key.version = max(key.version, fact.version)
         before = self._keys[fact.before]
@@ -196,14 +196,14 @@ class KeyRotationIsTransparent(Invariant):
         before.successor = key, now_ns + fact.overlap_ns
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: nuwa_facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: nuwa_facts.CommandApplied) -> None:
         if fact.path != _KEPT_AT or fact.error or fact.op != "put":
             return
         for name, key in self._keys.items():
             key.kept = key.kept or name.encode().hex() in fact.value
 
     @on("zhongkui.issued")
-    def _signed(self, now_ns: int, fact: facts.Issued) -> None:
+    def _on_issued(self, now_ns: int, fact: facts.Issued) -> None:
         self.evaluated += 1
         self._issued[fact.serial] = fact.key
         key = self._keys.get(fact.key)
@@ -217,11 +217,11 @@ class KeyRotationIsTransparent(Invariant):
             )
 
     @on("zhongkui.key_updates_received")
-    def _on_report(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
+    def _on_key_updates_received(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self._received[fact.machine] = max(self._received.get(fact.machine, 0), fact.version)
 
     @on("zhongkui.capability_inspected")
-    def _on_inspected(self, now_ns: int, fact: facts.CapabilityInspected) -> None:
+    def _on_capability_inspected(self, now_ns: int, fact: facts.CapabilityInspected) -> None:
         key = self._keys.get(fact.key)
         # A forged capability may name any key. The keys of real ones are known, from the start and since they were
         # issued.

@@ -50,22 +50,22 @@ class Link:
 
     def covers(self, resource: str) -> bool:
         """Whether any of this link's patterns matches ``resource``."""
-        return any(_expression(pattern).fullmatch(resource) for pattern in self.resources)
+        return any(_compile_pattern(pattern).fullmatch(resource) for pattern in self.resources)
 
     def excess_over(self, other: Link) -> str:
         """A permission or pattern of this link that is missing from ``other``; empty if there is none."""
         permissions = [permission for permission in self.permissions if permission not in other.permissions]
-        patterns = [pattern for pattern in self.resources if not all(map(other.covers, _examples(pattern)))]
+        patterns = [pattern for pattern in self.resources if not all(map(other.covers, _list_examples(pattern)))]
         return next(iter(permissions + patterns), "")
 
 
 @lru_cache(maxsize=1024)
-def _expression(pattern: str) -> re.Pattern[str]:
+def _compile_pattern(pattern: str) -> re.Pattern[str]:
     names = ({"*": "[^/]+", "**": ".*"}.get(name) or re.escape(name) for name in pattern.split("/"))
     return re.compile("/".join(names), re.DOTALL)
 
 
-def _examples(pattern: str) -> list[str]:
+def _list_examples(pattern: str) -> list[str]:
     """Return sample resource names that represent all the resources that a wildcard pattern matches."""
     names = [_ANY if name == "*" else name for name in pattern.split("/")]
     ends = ("", _ANY, "/".join(_ANY * 32)) if names[-1] == "**" else (names[-1],)
@@ -90,7 +90,7 @@ class RightsModel:
         self._chains: dict[str, tuple[list[Link], str]] = {}
         self._scopes: dict[tuple[str, str], str] = {}
 
-    def changed(self, fact: facts.ChangeProposed) -> None:
+    def record_change(self, fact: facts.ChangeProposed) -> None:
         """Record a revocation or key rotation that was proposed or stored."""
         name = fact.subject or fact.serial or fact.key
         self._proposed[name] = None
@@ -99,35 +99,35 @@ class RightsModel:
 
     def may_be_revoked(self, capability: str) -> bool:
         """Whether a revocation was ever proposed for any link in the capability's delegation chain."""
-        links = self.chain(capability)[0] if capability else ()
+        links = self.parse_chain(capability)[0] if capability else ()
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
-    def objection(self, fact: kuafu_facts.RequestChecked) -> str:
+    def find_objection(self, fact: kuafu_facts.RequestChecked) -> str:
         """The reason why the message of a fact ``kuafu.request_checked`` must be denied; empty if there is none."""
         if fact.needs == f" {_RENEWAL}":
             return ""
         if not fact.capability:
             return "no capability was shown"
-        links, flaw = self.chain(fact.capability)
+        links, flaw = self.parse_chain(fact.capability)
         if flaw:
             return flaw
         if links[-1].subject != fact.subject:
             return f"{links[-1].serial} belongs to {links[-1].subject}"
         scope = self._scopes.get((fact.capability, fact.needs))
         if scope is None:
-            scope = self._scopes[fact.capability, fact.needs] = _outside(links[-1], fact.needs)
-        return scope or self._untimely(links[-1], fact.clock_ns) or self._withdrawn(links, fact)
+            scope = self._scopes[fact.capability, fact.needs] = _find_unmet_need(links[-1], fact.needs)
+        return scope or self._check_lifetime(links[-1], fact.clock_ns) or self._find_revocation(links, fact)
 
-    def chain(self, capability: str) -> tuple[list[Link], str]:
+    def parse_chain(self, capability: str) -> tuple[list[Link], str]:
         """Parse a capability; return its links and any flaw that makes it invalid at all times."""
         known = self._chains.get(capability)
         if known is None:
             lines = capability.split("\n")
             links = [Link(**json.loads(line)) for line in lines]
-            known = self._chains[capability] = links, self._forged(lines, links) or _widened(links)
+            known = self._chains[capability] = links, self._find_forgery(lines, links) or _find_widening(links)
         return known
 
-    def _forged(self, lines: list[str], links: list[Link]) -> str:
+    def _find_forgery(self, lines: list[str], links: list[Link]) -> str:
         for place, link in enumerate(links):
             signer = links[place - 1].subject_key if place else link.key
             if self.signers.get("\n".join(lines[: place + 1])) != signer or link.key not in self.keys:
@@ -136,7 +136,7 @@ class RightsModel:
                 return f"{link.serial} is for the cell {link.cell}"
         return ""
 
-    def _untimely(self, last: Link, clock_ns: int) -> str:
+    def _check_lifetime(self, last: Link, clock_ns: int) -> str:
         """Return why the capability is expired or not yet valid; empty if it is within its lifetime.
 
         Only the last link is checked, because no link outlives its parent.
@@ -148,7 +148,7 @@ class RightsModel:
             return f"{last.serial} starts at {last.not_before_ns} ns, and the tolerance is {skew_ns} ns"
         return ""
 
-    def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestChecked) -> str:
+    def _find_revocation(self, links: list[Link], fact: kuafu_facts.RequestChecked) -> str:
         """Return why a revocation or key expiry known to the machine voids the capability; empty if none does."""
         kept, received = self._kept, self.received.get(fact.machine, 0)
         for link in links:
@@ -166,7 +166,7 @@ class RightsModel:
         return ""
 
 
-def _widened(links: list[Link]) -> str:
+def _find_widening(links: list[Link]) -> str:
     for above, link in pairwise(links):
         if "delegate" not in above.permissions:
             return f"{above.serial} may not be passed on"
@@ -177,7 +177,7 @@ def _widened(links: list[Link]) -> str:
     return ""
 
 
-def _outside(link: Link, needs: str) -> str:
+def _find_unmet_need(link: Link, needs: str) -> str:
     for line in needs.split("\n"):
         permission, _, resource = line.partition(" ")
         if permission not in link.permissions:
@@ -208,45 +208,45 @@ class PermissionsAreJustified(Invariant):
         self._held: dict[str, list[str]] = {}
 
     @on("zhongkui.rules")
-    def _rules(self, now_ns: int, fact: facts.RulesSet) -> None:
+    def _on_rules_set(self, now_ns: int, fact: facts.RulesSet) -> None:
         self.model.rules = fact
 
     @on("zhongkui.key_founded", "zhongkui.key_proposed")
-    def _key(self, now_ns: int, fact: facts.KeyBootstrapped | facts.KeyProposed) -> None:
+    def _on_key_proposed(self, now_ns: int, fact: facts.KeyBootstrapped | facts.KeyProposed) -> None:
         self.model.keys[fact.key] = None
 
     @on("zhongkui.signed")
-    def _signed(self, now_ns: int, fact: facts.CapabilitySigned) -> None:
+    def _on_capability_signed(self, now_ns: int, fact: facts.CapabilitySigned) -> None:
         self.model.signers[fact.capability] = fact.signer
         if "\n" not in fact.capability:
             self._held.setdefault(json.loads(fact.capability)["subject"], []).append(fact.capability)
 
     @on("zhongkui.change")
-    def _changed(self, now_ns: int, fact: facts.ChangeProposed) -> None:
-        self.model.changed(fact)
+    def _on_change_proposed(self, now_ns: int, fact: facts.ChangeProposed) -> None:
+        self.model.record_change(fact)
 
     @on("zhongkui.key_updates_received")
-    def _on_received(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
+    def _on_key_updates_received(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self.model.received[fact.machine] = max(fact.version, self.model.received.get(fact.machine, 0))
 
     @on("zhongkui.issued")
-    def _renewed(self, now_ns: int, fact: facts.Issued) -> None:
+    def _on_issued(self, now_ns: int, fact: facts.Issued) -> None:
         """Check that a renewal grants at most the subject's initial rights, for at most one lifetime."""
         held = self._held.get(fact.subject)
         if not held:
             return
-        first, new = (self.model.chain(held[place])[0][0] for place in (0, -1))
+        first, new = (self.model.parse_chain(held[place])[0][0] for place in (0, -1))
         if excess := new.excess_over(first):
             self.violate(now_ns, f"a renewal gave {fact.subject} {excess}, which it did not have before")
         if new.expires_ns > now_ns + self.model.rules.lifetime_ns:
             self.violate(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
 
     @on("kuafu.request_checked")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
+    def _on_request_checked(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if fact.rejected:
             return
         self.evaluated += 1
-        if objection := self.model.objection(fact):
+        if objection := self.model.find_objection(fact):
             self.violate(now_ns, f"{_request(now_ns, fact)}, and was let through: {objection}")
 
 
@@ -267,10 +267,10 @@ class RejectionsAreJustified(Invariant):
         self._model = permissions.model
 
     @on("kuafu.request_checked")
-    def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
+    def _on_request_checked(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if not fact.rejected or fact.rejected in _EVALUATED_ELSEWHERE:
             return
         self.evaluated += 1
         is_revoked = fact.rejected == "revoked" and self._model.may_be_revoked(fact.capability)
-        if not self._model.objection(fact) and not self.excuse("may-be-revoked", is_revoked):
+        if not self._model.find_objection(fact) and not self.excuse("may-be-revoked", is_revoked):
             self.violate(now_ns, f"{_request(now_ns, fact)}, and was rejected ({fact.rejected}) with a valid capability")

@@ -39,7 +39,7 @@ class KeyRotation:
     def _rotate(self) -> None:
         if self.config.stop is not None and self._sim.now > self.config.stop:
             return
-        self._operator.call(AUTHORITY, Rotate(), self.config.deadline, _over, _over)
+        self._operator.call(AUTHORITY, Rotate(), self.config.deadline, _ignore_result, _ignore_result)
         self._sim.call_later(self.config.every, self._rotate)
 
     def check(self) -> list[str]:
@@ -47,5 +47,5 @@ class KeyRotation:
         return []
 
 
-def _over(_: object) -> None:
+def _ignore_result(_: object) -> None:
     """No-op callback: the authority emits the result."""

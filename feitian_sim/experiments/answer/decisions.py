@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.runtime.decisions import Action
-from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
+from feitian_sim.runtime.subsystem import Subsystem, resolve_reference, sort_by_dependencies
 
 #: The results keep this many sentences of each subsystem.
 MAX_SENTENCES = 30
@@ -27,8 +27,8 @@ class Decision:
 def collect_decisions(tables: Tables, subsystems: Iterable[Subsystem]) -> tuple[Decision, ...]:
     """Return the decisions of a finished run, highest layer first."""
     decisions: list[Decision] = []
-    for subsystem in reversed(building_order(subsystems)):
-        entries = list(resolved(subsystem.decisions)(tables))
+    for subsystem in reversed(sort_by_dependencies(subsystems)):
+        entries = list(resolve_reference(subsystem.decisions)(tables))
         if len(entries) > MAX_SENTENCES:
             entries[MAX_SENTENCES:] = [f"and {len(entries) - MAX_SENTENCES:,} more, which are in the tables of facts"]
         for entry in entries:

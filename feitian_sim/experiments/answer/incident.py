@@ -8,7 +8,7 @@ from feitian_sim.experiments.answer.triggers import list_triggers
 from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel.measures.incident import Period, Timeline, divide
 from feitian_sim.kernel.measures.metric import Tables
-from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -23,11 +23,11 @@ def build_timeline(
     ``descriptions``: by full name, the text for a target of a fault that has one. ``faults``: those of the scenario.
     """
     triggers = list_triggers(run, descriptions, faults)
-    periods = tuple(period for system in subsystems for period in resolved(system.periods)(run))
+    periods = tuple(period for system in subsystems for period in resolve_reference(system.periods)(run))
     return Timeline(triggers=triggers, periods=periods, segments=divide(triggers, periods, run.warmup_s, run.duration_s))
 
 
 def list_periods(run: Tables, system_name: str) -> tuple[Period, ...]:
     """Return the periods that one built-in system reports. Unlike a whole timeline, this imports no other system."""
     (system,) = (system for system in SUBSYSTEMS if system.name == system_name)
-    return tuple(resolved(system.periods)(run))
+    return tuple(resolve_reference(system.periods)(run))

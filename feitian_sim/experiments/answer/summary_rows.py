@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.kernel.measures.phrases import capitalize
-from feitian_sim.runtime.subsystem import building_order
+from feitian_sim.runtime.subsystem import sort_by_dependencies
 from feitian_sim.runtime.summary import SummaryRow, if_positive
 from feitian_sim.scenario import Loaded
 
@@ -50,7 +50,7 @@ def select_summary(
     for row in _HARDWARE_ROWS:
         if row.metric in requested or any(row.applies(values) for _, values in variants):
             selected[row.metric] = SummaryValue("Hardware", row.metric, row.label)
-    for system in building_order(systems.values()):
+    for system in sort_by_dependencies(systems.values()):
         own = [values for loaded, values in variants if system in loaded.scenario.used]
         for row in system.summary:
             if row.metric in requested or any(row.applies(values) for values in own):

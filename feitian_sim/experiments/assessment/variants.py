@@ -17,7 +17,7 @@ from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
 from feitian_sim.pangu.lint.rules import DATASET_TOO_LARGE
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import find_unbatched
@@ -114,7 +114,7 @@ def _check_not_shared(scenario: Scenario, axes: Axes) -> None:
     for key, values in axes.items():
         if assignment := _find_shared(scenario, key, values):
             raise ScenarioError(
-                f"{assignment.origin} sets {dotted(assignment.path)}, which is the same for all designs of a table: "
+                f"{assignment.origin} sets {format_key_path(assignment.path)}, which is the same for all designs of a table: "
                 "leave out the key, or use `feitian compare`"
             )
 

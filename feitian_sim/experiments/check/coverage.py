@@ -24,7 +24,7 @@ from feitian_sim.kernel import Fact, FactBus
 from feitian_sim.kuafu.call import ErrorKind
 from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
 from feitian_sim.kuafu.method_stats import method_name
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario import Scenario
 from feitian_sim.zhongkui.verify import Reason
 
@@ -50,7 +50,7 @@ class Tally:
         with_codes = [
             subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.error_codes
         ]
-        self._finders = [(subsystem.name, resolved(subsystem.error_codes_in)) for subsystem in with_codes]
+        self._finders = [(subsystem.name, resolve_reference(subsystem.error_codes_in)) for subsystem in with_codes]
         rejections = [
             *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
             *(f"zhongkui.{reason}" for reason in Reason),

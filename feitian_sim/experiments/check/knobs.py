@@ -15,7 +15,7 @@ from pydantic import BaseModel, TypeAdapter
 
 from feitian_sim.kernel import SECOND, Distribution, ScenarioError, Stream
 from feitian_sim.kernel.settings.knobs import GivingUp, IfDefault, Knob, OneOf, Scales
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.load import with_settings
@@ -126,7 +126,7 @@ def _options(scenario: Scenario) -> Iterator[Option]:
                 # A whole section that the scenario has changed is kept.
                 is_section = isinstance(value, BaseModel) and not isinstance(value, Distribution)
                 if not (is_section or isinstance(knob, IfDefault)) or value == _parse_default(type(section), name):
-                    yield Option(dotted((*path, name)), system, section, name, knob)
+                    yield Option(format_key_path((*path, name)), system, section, name, knob)
 
 
 @cache

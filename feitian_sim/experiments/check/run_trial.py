@@ -136,7 +136,7 @@ def _evaluated(
         trial.seed,
         **wrong,
         digest=sim.facts.digest(),
-        evaluated=checker.evaluated_under(generator.fault_kinds),
+        evaluated=checker.count_evaluations(generator.fault_kinds),
         excused=checker.excused,
         probes=dict(checker.probed),
         events=sim.event_count,

@@ -13,7 +13,7 @@ from feitian_sim.experiments.check.aim import is_duration
 from feitian_sim.kernel import Distribution, ScenarioError
 from feitian_sim.kernel.settings.marks import Recovery, WaitsWith
 from feitian_sim.kernel.settings.types import parsed_default
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.invariants import ids_and_names, safety_invariants
@@ -88,7 +88,7 @@ def find_waits(scenario: Scenario) -> dict[str, int]:
             value = getattr(section, name)
             time_ns = int(value.quantile(0.5)) if isinstance(value, Distribution) else value
             if isinstance(time_ns, int) and _is_awaited(type(section), name, time_ns, parts):
-                waits_ns[dotted((*path, field.alias or name))] = time_ns
+                waits_ns[format_key_path((*path, field.alias or name))] = time_ns
     return waits_ns
 
 

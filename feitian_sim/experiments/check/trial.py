@@ -44,7 +44,7 @@ from feitian_sim.hardware.location import select_client_machines
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.subsystem import building_order, every_server
+from feitian_sim.runtime.subsystem import every_server, sort_by_dependencies
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.check_section import limit_disk_losses
 from feitian_sim.scenario.lint.loads import load_names
@@ -385,7 +385,7 @@ def _elected_roles(scenario: Scenario) -> Iterator[str]:
 
     Platform roles come before service roles. The order matters, because the random choices depend on it.
     """
-    for subsystem in sorted(building_order(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
+    for subsystem in sorted(sort_by_dependencies(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
         # The security service runs in every scenario, but has work only where capabilities are renewed.
         if not subsystem.automatic or scenario.has_renewals:
             # A role on every server has a leader only for the order of an upgrade; it holds no election.

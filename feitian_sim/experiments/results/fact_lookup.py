@@ -21,7 +21,7 @@ from feitian_sim.kernel.measures.request_bins import BIN_SUFFIX, binned_kinds
 from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
 from feitian_sim.kernel.measures.tables import Column, open_columns
 from feitian_sim.kernel.measures.unfinished import Violated
-from feitian_sim.runtime.lint import shortened, suggestion
+from feitian_sim.runtime.lint import format_names, suggestion
 
 
 class RecordedFact(NamedTuple):
@@ -149,7 +149,7 @@ class FactLookup:
                 )
                 latest = candidate if latest is None else max(latest, candidate)
         if latest is None:
-            there = f"; the run has {shortened([str(value) for value in sorted(known)], 8)}" if known else ""
+            there = f"; the run has {format_names([str(value) for value in sorted(known)], 8)}" if known else ""
             raise ScenarioError(f"nothing happened to {field} {name}{there}")
         return latest[2]
 

@@ -37,7 +37,7 @@ from feitian_sim.experiments.studies.run import Experiment, Run, raise_violation
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.units import duration_past, format_duration
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.resolved import resolved_data
 from feitian_sim.scenario.rollouts import planned
@@ -378,7 +378,7 @@ def _differences(then: Any, now: Any, path: tuple[str | int, ...]) -> Iterator[s
         for key in dict.fromkeys((*then, *now)):
             yield from _differences(then.get(key), now.get(key), (*path, key))
     elif then != now:
-        yield f"{dotted(path)} was {_shown(then)} and is {_shown(now)}"
+        yield f"{format_key_path(path)} was {_shown(then)} and is {_shown(now)}"
 
 
 def _shown(value: Any) -> str:

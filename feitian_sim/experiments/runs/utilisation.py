@@ -18,7 +18,7 @@ from feitian_sim.hardware.config import MachineConfig
 from feitian_sim.kernel.measures.metric import Tables
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.kernel.units import format_bandwidth, format_size
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.source.extends import PRESET_FILE
@@ -94,7 +94,7 @@ class _Settings:
             return (self._numbers[key],)
         found = []
         for path, value in _find_places(self.loaded.scenario, key.split("."), ()):
-            full_key = dotted(path)
+            full_key = format_key_path(path)
             if full_key in self._numbers:
                 found += [self._numbers[full_key]] if value else []
             elif isinstance(value, bool | str):
@@ -138,7 +138,7 @@ class _Settings:
     def _find_origin(self, path: KeyPath) -> str:
         if path not in index_values(dict(self.loaded.data)):
             return DEFAULT
-        preset = self.loaded.preset_keys.get(dotted(path))
+        preset = self.loaded.preset_keys.get(format_key_path(path))
         return "" if preset is None or path in index_overrides(self.loaded.overrides) else PRESET_FILE + preset
 
 

@@ -37,7 +37,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.units import parse_numbers
-from feitian_sim.runtime.lint import nearest
+from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.source.fragments import WITHOUT_AXES
 
@@ -81,7 +81,7 @@ class Sensitivity(StudyKind):
             if key not in known:
                 if key in study.axes:
                     raise ScenarioError(f"--key: {key} differs between the variants: name another key")
-                near = nearest(key, known)
+                near = find_nearest(key, known)
                 hint = f"; did you mean {near!r}?" if near else ": see `feitian explain`"
                 raise ScenarioError(f"--key: this scenario has no fixed numeric setting {key}{hint}")
             if not known[key].can_scale(DOUBLED):

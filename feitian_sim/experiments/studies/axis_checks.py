@@ -8,7 +8,7 @@ from itertools import chain, combinations, product
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, SECTIONS, VARIANT
 from feitian_sim.scenario.source.overrides import key_path, list_set_paths, split
@@ -68,7 +68,7 @@ def check_overlaps(scenario: Scenario, axes: Mapping[str, Sequence[str]]) -> Non
         for earlier, later in product(assignments[earlier_key], assignments[later_key]):
             if earlier.is_within(later.path) or (has_condition and later.is_within(earlier.path)):
                 raise ScenarioError(
-                    f"{later.origin} sets {dotted(later.path)}, and {earlier.origin} sets {dotted(earlier.path)}, so a "
+                    f"{later.origin} sets {format_key_path(later.path)}, and {earlier.origin} sets {format_key_path(earlier.path)}, so a "
                     "result would not be what its label says: set the key in only one of them"
                 )
 
@@ -118,5 +118,7 @@ def warn_of_replaced_overrides(
         # An axis with one value may be the sweep's own, which the override has fixed.
         if is_replaced and not isinstance(setting, dict) and (key in SECTIONS or len(values) > 1):
             owner = key if key in SECTIONS else f"value of the axis {key}"
-            message = f"--set {dotted(path)} has no effect, because every {owner} sets that key: to try it, use --vary"
-            yield create_warning("set-ignored", message, subject=dotted(path))
+            message = (
+                f"--set {format_key_path(path)} has no effect, because every {owner} sets that key: to try it, use --vary"
+            )
+            yield create_warning("set-ignored", message, subject=format_key_path(path))

@@ -10,7 +10,7 @@ from feitian_sim.experiments.answer.simulated_share import is_request_count
 from feitian_sim.experiments.answer.summary_rows import SummaryValue, select_summary
 from feitian_sim.experiments.answer.text import explain_system, get_system_title
 from feitian_sim.experiments.sweep.measurements import TIMELINE_TITLE, Measurements, StoredRun, format_workload_title
-from feitian_sim.runtime.subsystem import building_order
+from feitian_sim.runtime.subsystem import sort_by_dependencies
 from feitian_sim.runtime.workload_metrics import FAILED, FAILED_RATIO, LATENCY, RATE, REQUESTS, UNANSWERED, format_name
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -134,7 +134,7 @@ def _select_without_scenarios(runs: Sequence[StoredRun]) -> list[SummaryValue]:
     """Return the rows of all systems that apply to some run."""
     return [
         SummaryValue(system.title or system.name, row.metric, row.label)
-        for system in building_order(SUBSYSTEMS)
+        for system in sort_by_dependencies(SUBSYSTEMS)
         for row in system.summary
         if any(row.applies(run.record.metrics) for run in runs)
     ]

@@ -76,7 +76,7 @@ class AttackerCredentials:
     capability: Capability | None
     is_single: bool = True
 
-    def fitting(self, _need: Need, _message: Any) -> Capability | None:
+    def find_capability(self, _need: Need, _message: Any) -> Capability | None:
         """Return the attacker's single capability, regardless of what the request needs."""
         return self.capability
 
@@ -140,16 +140,16 @@ class BorderlineCalls:
             grant = replace(_EVERYTHING, expires_ns=max(0, reading_ns - self._skew_ns))
         else:
             grant = replace(_EVERYTHING, not_before_ns=max(0, reading_ns + self._skew_ns))
-        above = self._issuer.granted(lender, _EVERYTHING) if self._draw.integer(2) else None
+        above = self._issuer.grant(lender, _EVERYTHING) if self._draw.integer(2) else None
         seen, unseen, also_unseen = (
-            self._issuer.granted(self._me, grant) if above is None else self._passed_on(above, grant) for _ in range(3)
+            self._issuer.grant(self._me, grant) if above is None else self._passed_on(above, grant) for _ in range(3)
         )
         before_ns = _LEAD_NS - _JUST_NS
         return [(0, seen), (before_ns, seen), (before_ns, unseen), (_LEAD_NS, seen), (_LEAD_NS, also_unseen)]
 
     def _revoked(self, lender: str) -> Series:
         """Schedule the revocation of a capability, and return calls that use it before and afterwards."""
-        above = self._issuer.granted(lender, _EVERYTHING)
+        above = self._issuer.grant(lender, _EVERYTHING)
         mine = self._passed_on(above, _EVERYTHING)
         order = self._draw.choice((Revoke(serial=mine.serial), Revoke(serial=above.serial), Revoke(subject=lender)))
         self._sim.call_later(_LEAD_NS, self._operator.call, AUTHORITY, order, self._config.deadline, noop, noop)
@@ -162,7 +162,7 @@ class BorderlineCalls:
         short = replace(_EVERYTHING, permissions=_without(permission))
         beside = Grant.of((*_beside(resource), *others), PERMISSIONS, 0, LONG_NS)
         if flaw != "widened":
-            return self._issuer.granted(self._me, short if flaw == "permission-short" else beside)
+            return self._issuer.grant(self._me, short if flaw == "permission-short" else beside)
         exact = Grant.of((resource, *others), PERMISSIONS, 0, LONG_NS)
         directory = Grant.of((f"{resource.rpartition('/')[0]}/**", *others), PERMISSIONS, 0, LONG_NS)
         held, taken, signer = self._draw.choice(
@@ -178,23 +178,23 @@ class BorderlineCalls:
         )
         # The flawed link is the first, the last or the middle one of those that are delegated.
         if self._draw.integer(2):
-            above = self._issuer.granted(lender, held)
+            above = self._issuer.grant(lender, held)
         else:
-            above = self._issuer.delegated(self._issuer.granted(lender, _EVERYTHING), lender, lender, held)
-        flawed = self._issuer.delegated(above, signer, self._me, taken)
+            above = self._issuer.delegate(self._issuer.grant(lender, _EVERYTHING), lender, lender, held)
+        flawed = self._issuer.delegate(above, signer, self._me, taken)
         return self._passed_on(flawed, taken) if self._draw.integer(2) else flawed
 
     def _ill_formed(self) -> Capability:
         """Return a correctly signed but malformed capability (invalid pattern or overlong chain)."""
         if self._draw.integer(2):
-            return self._issuer.granted(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
-        capability = self._issuer.granted(self._me, _EVERYTHING)
+            return self._issuer.grant(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
+        capability = self._issuer.grant(self._me, _EVERYTHING)
         for _ in range(LONGEST_CHAIN):
             capability = self._passed_on(capability, _EVERYTHING)
         return capability
 
     def _passed_on(self, above: Capability, grant: Grant) -> Capability:
-        return self._issuer.delegated(above, above.subject, self._me, grant)
+        return self._issuer.delegate(above, above.subject, self._me, grant)
 
     # Calls
 

@@ -31,7 +31,7 @@ from feitian_sim.pangu.messages.master import DeleteFile
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.zhongkui import Capability, Grant, delegated, signed
+from feitian_sim.zhongkui import Capability, Grant, delegate, sign
 
 #: What the attacker's own capability allows.
 OWN_RESOURCES = ("pangu://cell/home/mallory/**",)
@@ -160,7 +160,7 @@ class Attack:
             case "no-capability":
                 return AttackerCredentials(me, key, None)
             case "forged":
-                return AttackerCredentials(me, key, signed(self._wish(self._own.key_id), key))
+                return AttackerCredentials(me, key, sign(self._wish(self._own.key_id), key))
             case "altered":
                 # One field after the other: the signature must cover each of them.
                 short, alter = self._short[self._altered % len(self._short)]
@@ -175,10 +175,10 @@ class Attack:
             case "widened":
                 self._made += 1
                 return AttackerCredentials(
-                    me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._wanted())
+                    me, key, delegate(self._own, key, f"w{self._made}", me, key.public, self._wanted())
                 )
             case "self-signed-root":
-                return AttackerCredentials(me, key, signed(self._wish(key.key_id), key))
+                return AttackerCredentials(me, key, sign(self._wish(key.key_id), key))
             case "other-cell":
                 return AttackerCredentials(me, key, self._other)
             case "out-of-scope":

@@ -37,5 +37,5 @@ class DisabledMachinesReturn(EventualInvariant):
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield an unmet liveness obligation for each healthy machine that is still disabled."""
         self.evaluated += 1
-        for machine in self.core.among(self._status.disabled):
+        for machine in self.core.select_healed(self._status.disabled):
             yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)

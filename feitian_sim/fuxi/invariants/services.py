@@ -231,7 +231,7 @@ class WorkersAreReplaced(ProcessInvariant):
                 text = f"unit {role[1]} of {role[0]} has {count} of {wanted} processes"
                 yield Open((role, self._complete_ns.get(role)), text)
 
-    def overdue(self, now_ns: int, promise: Open, text: str) -> None:
+    def on_overdue(self, now_ns: int, promise: Open, text: str) -> None:
         """Defer the violation until the end of the run."""
         assert isinstance(promise.key, tuple)
         self._overdue[promise.key[0]] = text

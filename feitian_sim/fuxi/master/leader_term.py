@@ -201,7 +201,7 @@ class LeaderTerm:
             self._requests.serve(call, partial(self._execute, ticket, arrived_ns))
         else:
             self._execute(ticket, arrived_ns, call)
-        self._admission.done(started_ns, type(message))
+        self._admission.finish(started_ns, type(message))
 
     def _execute(self, ticket: int, arrived_ns: int, call: IncomingCall) -> None:
         self._calls[ticket] = (call, arrived_ns)

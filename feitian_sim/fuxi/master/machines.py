@@ -190,7 +190,7 @@ class Machines:
 
     def check(self, now_ns: int) -> None:
         """Mark machines as lost if they have been silent for too long."""
-        for index in self._detector.silent(now_ns):
+        for index in self._detector.pop_timed_out(now_ns):
             machine = self._context.machines[index]
             self.unregistered.pop(index, None)
             if machine.standing != "lost":

@@ -93,7 +93,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
             return math.nan
         return sum([wanted for _, _, wanted, _ in self.term.core.context.scheduler.waiting()])
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Handle winning the election: recover the durable state from Nuwa, then start serving."""
         if self._sim.now:
             self._recovery = StateRecovery(self.client, self._parts.shelf, self._recovered, self._not_recovered)
@@ -133,11 +133,11 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         parts.on_turn()
         self.announce()
 
-    def deposed(self) -> None:
+    def on_deposed(self) -> None:
         """Abandon any state recovery in progress, because this process is no longer the leader."""
         self._recovery = None
 
-    def ended(self, term: LeaderTerm) -> None:
+    def on_term_ended(self, term: LeaderTerm) -> None:
         """Abort the term's in-flight work."""
         term.end()
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))

@@ -324,7 +324,7 @@ class TuboServer:
         self._health = hello.health
         return hello
 
-    def registered(self, reply: Welcome) -> int:
+    def accept_registration(self, reply: Welcome) -> int:
         """Apply a FuxiMaster's registration reply; return its epoch, or 0 if the reply is stale."""
         if reply.epoch < self.table.epoch:
             return 0

@@ -47,17 +47,17 @@ class TreeIsAsCommanded(Invariant):
         self.model = TreeModel()
 
     @on("nuwa.founded")
-    def _bootstrapped(self, now_ns: int, fact: facts.NodeBootstrapped) -> None:
-        self.model.found(fact.path, fact.value, fact.version, fact.session)
+    def _on_node_bootstrapped(self, now_ns: int, fact: facts.NodeBootstrapped) -> None:
+        self.model.add_initial_node(fact.path, fact.value, fact.version, fact.session)
         self.model.sums[1] = self.model.sum
 
     @on("nuwa.session_founded")
-    def _session(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
+    def _on_session_bootstrapped(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
         if fact.session < 0:
             self.model.sessions[fact.session] = None
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         self.evaluated += 1
         model = self.model
         if fact.slot > model.slot:
@@ -87,11 +87,11 @@ class CommandsAreAsSent(Invariant):
         self._sent: dict[tuple[int, int], tuple[Any, ...]] = {}
 
     @on("nuwa.command_sent")
-    def _on_request(self, now_ns: int, fact: facts.CommandSent) -> None:
+    def _on_command_sent(self, now_ns: int, fact: facts.CommandSent) -> None:
         self._sent[fact.session, fact.sequence] = _change_of(fact)
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         # An attacker's write has no client and no session.
         if not fact.sequence or fact.error == "session-expired":
             return
@@ -122,7 +122,7 @@ class AnswersAreTrue(Invariant):
         self._ended: dict[tuple[int, int], None] = {}
 
     @on("nuwa.answered")
-    def _answered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
+    def _on_answer_delivered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
         model, kind, key = self._model, fact.op.removeprefix("fresh "), (fact.session, fact.number)
         what = f"{fact.op} {fact.path} of session {fact.session}"
         if kind in _READS:
@@ -159,7 +159,7 @@ class StateIsTheLog(Invariant):
         self._tree = tree
 
     @on("nuwa.state")
-    def _on_report(self, now_ns: int, fact: facts.StateReported) -> None:
+    def _on_state_reported(self, now_ns: int, fact: facts.StateReported) -> None:
         expected = self._tree.model.sums.get(fact.slot)
         if expected is None:
             return
@@ -185,12 +185,12 @@ class ReadsNeverGoBack(Invariant):
         self._reported: dict[str, list[tuple[int, int]]] = {}
 
     @on("nuwa.session_opened")
-    def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
+    def _on_session_opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
         # A new session has seen nothing yet.
         self._reported.pop(fact.owner, None)
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.error not in _REPORTING:
             return
         reported = self._reported.setdefault(fact.owner, [])
@@ -204,7 +204,7 @@ class ReadsNeverGoBack(Invariant):
         self._note(reported, now_ns, fact.zxid)
 
     @on("nuwa.notice")
-    def _noticed(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
+    def _on_notice_delivered(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         self._note(self._reported.setdefault(fact.owner, []), now_ns, fact.zxid)
 
     @staticmethod
@@ -229,11 +229,11 @@ class NoticesInOrder(Invariant):
         self._fired: dict[tuple[int, int], None] = {}
 
     @on("nuwa.watch_set")
-    def _on_request(self, now_ns: int, fact: facts.WatchSet) -> None:
+    def _on_watch_set(self, now_ns: int, fact: facts.WatchSet) -> None:
         self._set[fact.session, fact.number] = fact
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
+    def _on_notice_delivered(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         self.evaluated += 1
         watch = self._set.get((fact.session, fact.number))
         if watch is None:
@@ -270,11 +270,11 @@ class NoticeBeforeEffect(Invariant):
         self._over: dict[int, None] = {}
 
     @on("nuwa.watch_set")
-    def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
+    def _on_watch_set(self, now_ns: int, fact: facts.WatchSet) -> None:
         self._open.setdefault(fact.session, {})[fact.number] = fact
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
+    def _on_notice_delivered(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         watch = self._open.get(fact.session, {}).get(fact.number)
         if watch is None:
             return
@@ -287,17 +287,17 @@ class NoticeBeforeEffect(Invariant):
         else:
             del self._open[fact.session][fact.number]
             # The creation or deletion of a directory may fire a watch on its names.
-            slots = slots + self._model.watched(watch.path, watch.what)[watch.path]
+            slots = slots + self._model.find_watched_changes(watch.path, watch.what)[watch.path]
         if not any(since < slot <= fact.zxid for slot in slots):
             text = f"{fact.owner} was notified that {fact.path} changed by slot {fact.zxid}"
             self.violate(now_ns, f"{text}, and nothing has since slot {since}")
 
     @on("nuwa.session_lost")
-    def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._over[fact.session] = None
 
     @on("nuwa.answered")
-    def _read(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
+    def _on_answer_delivered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
         # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
         if fact.op not in _READS or fact.error not in _REPORTING or fact.session in self._over:
             return
@@ -307,7 +307,7 @@ class NoticeBeforeEffect(Invariant):
             if since is None:
                 continue
             self.evaluated += 1
-            for path, slots in self._model.watched(watch.path, watch.what).items():
+            for path, slots in self._model.find_watched_changes(watch.path, watch.what).items():
                 shown = bisect_right(slots, fact.zxid)
                 # A subscription that catches up reports only the last change of each path.
                 if watch.what == "below" and shown < len(slots):
@@ -334,7 +334,7 @@ class FencedExclusion(Invariant):
         self._offices: dict[str, tuple[int, str]] = {}
 
     @on("nuwa.resource_touched")
-    def _touched(self, now_ns: int, fact: _ResourceTouched) -> None:
+    def _on_resource_touched(self, now_ns: int, fact: _ResourceTouched) -> None:
         self.evaluated += 1
         if not fact.accepted:
             return
@@ -347,7 +347,7 @@ class FencedExclusion(Invariant):
             self.violate(now_ns, f"{holder} and {fact.owner} hold {fact.lock} under token {fact.token}")
 
     @on("nuwa.elected")
-    def _elected(self, now_ns: int, fact: facts.Elected) -> None:
+    def _on_elected(self, now_ns: int, fact: facts.Elected) -> None:
         self.evaluated += 1
         before, holder = self._offices.get(fact.path, (-1, ""))
         # A leader that stepped down while it was cut off may be elected again with the same candidacy.
@@ -385,25 +385,25 @@ class SessionsEndLate(Invariant):
         self._jumped_ns = 0
 
     @on("hardware.clock_changed")
-    def _clock(self, now_ns: int, fact: hardware_facts.ClockChanged) -> None:
+    def _on_clock_changed(self, now_ns: int, fact: hardware_facts.ClockChanged) -> None:
         self._rate_ppb = max(self._rate_ppb, fact.rate_ppb)
         # Each change of a clock rounds its time to whole nanoseconds.
         self._jumped_ns += fact.jump_ns + 1
 
     @on("nuwa.contact")
-    def _met(self, now_ns: int, fact: facts.ContactMade) -> None:
+    def _on_contact_made(self, now_ns: int, fact: facts.ContactMade) -> None:
         self._contact_ns[fact.session] = max(fact.sent_ns, self._contact_ns.get(fact.session, 0))
 
     @on("nuwa.session_founded")
-    def _on_started(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
+    def _on_session_bootstrapped(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_lost")
-    def _on_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._lost.add(fact.session)
 
     @on("nuwa.session_expired")
-    def _declared(self, now_ns: int, fact: facts.SessionExpired) -> None:
+    def _on_session_expired(self, now_ns: int, fact: facts.SessionExpired) -> None:
         timeout_ns = self._timeouts.get(fact.session)
         if timeout_ns is not None:
             self.evaluated += 1
@@ -414,7 +414,7 @@ class SessionsEndLate(Invariant):
                 self._check_contact(now_ns, fact.session, "was declared over")
 
     @on("nuwa.applied")
-    def _ended(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         # Only the first server that applies the command counts.
         if fact.op != "end" or fact.error or fact.session in self._over:
             return
@@ -457,7 +457,7 @@ class CommandsOnce(Invariant):
         self._given: dict[tuple[int, int], tuple[int, str, str]] = {}
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         if not fact.sequence or fact.error in _OF_NO_EFFECT:
             return
         key = (fact.session, fact.sequence)

@@ -33,11 +33,11 @@ class TreeNode(Deterministic):
             case "exists":
                 return state is not None, state
             case "get" | "stat" | "put" | "cas" | "delete":
-                return (Rejection.NO_NODE, None) if state is None else self._of_node(state, op, argument)
+                return (Rejection.NO_NODE, None) if state is None else self._apply_to_node(state, op, argument)
         raise ValueError(f"a node has no operation {op}")
 
     @staticmethod
-    def _of_node(state: tuple[Hashable, int], op: str, argument: Any) -> tuple[object, State]:
+    def _apply_to_node(state: tuple[Hashable, int], op: str, argument: Any) -> tuple[object, State]:
         value, version = state
         match op:
             case "get":
@@ -66,16 +66,16 @@ class LinearizableNodes(Linearizable):
         **{op: op for op in ("put", "cas", "create", "delete", "stat")},
     }
 
-    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def parse_request(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return the key that the operation targets, and its parsed argument."""
-        return f"{fact.load}/{fact.key}", _argument(op, fact.argument)
+        return f"{fact.load}/{fact.key}", _parse_argument(op, fact.argument)
 
-    def answered(self, op: str, text: str) -> Any:
+    def parse_result(self, op: str, text: str) -> Any:
         """Parse the operation's result from ``text``."""
-        return _result(op, text)
+        return _parse_result(op, text)
 
 
-def _argument(op: str, text: str) -> Any:
+def _parse_argument(op: str, text: str) -> Any:
     if op == "cas":
         version, _, value = text.partition(":")
         return value, int(version)
@@ -84,7 +84,7 @@ def _argument(op: str, text: str) -> Any:
     return text
 
 
-def _result(op: str, text: str) -> Any:
+def _parse_result(op: str, text: str) -> Any:
     if text.startswith("!"):
         return Rejection(text[1:])
     match op:

@@ -46,7 +46,7 @@ class OneLeaderStays(BoundedLiveness):
         self._elections: dict[str, int] = {}
 
     @on("history.invoked")
-    def _seen(self, now_ns: int, fact: Fact) -> None:
+    def _on_invoked(self, now_ns: int, fact: Fact) -> None:
         if now_ns >= self._from_ns:
             self.evaluated += 1
 
@@ -59,12 +59,12 @@ class OneLeaderStays(BoundedLiveness):
         self.evaluated += self.settled(now_ns)
 
     @on("dayu.process_stopped")
-    def _upgraded(self, now_ns: int, fact: Fact) -> None:
+    def _on_process_stopped(self, now_ns: int, fact: Fact) -> None:
         """Reset the election counts, because a rollout restarts leaders on purpose."""
         self._elections.clear()
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
+    def _on_leader_elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
         self._last_ns = max(self._last_ns, now_ns)
         if now_ns < self._from_ns:
             return
@@ -91,11 +91,11 @@ class SilentSessionsEnd(BoundedLiveness):
         self._lost: dict[int, int] = {}
 
     @on("nuwa.session_founded")
-    def _on_started(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
+    def _on_session_bootstrapped(self, now_ns: int, fact: facts.SessionBootstrapped) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_lost")
-    def _ended(self, now_ns: int, fact: facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._lost[fact.session] = now_ns
 
     def settled(self, now_ns: int) -> bool:
@@ -142,7 +142,7 @@ class NoticesArrive(BoundedLiveness):
         self._times: dict[int, int] = {}
 
     @on("nuwa.watch_set")
-    def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
+    def _on_watch_set(self, now_ns: int, fact: facts.WatchSet) -> None:
         # A server outside the core may never receive anything again.
         _, is_server, machine = fact.owner.partition("@")
         if fact.what != "below" and (not is_server or machine in self._core):
@@ -150,7 +150,7 @@ class NoticesArrive(BoundedLiveness):
             self._requested.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
     @on("nuwa.operation")
-    def _read(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op not in ("get", "stat", "names"):
             return
         number = self._requested.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
@@ -162,26 +162,26 @@ class NoticesArrive(BoundedLiveness):
             self._waiting.pop((fact.owner, number), None)
 
     @on("nuwa.notice")
-    def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
+    def _on_notice_delivered(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
         if self._waiting.pop((fact.owner, fact.number), None) is not None:
             self.evaluated += 1
 
     @on("nuwa.session_lost")
-    def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._over[fact.owner] = None
 
     @on("nuwa.session_opened")
-    def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
+    def _on_session_opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
         """Drop a client's old watches: a restarted client keeps its name and reuses watch numbers."""
         self._forget(fact.owner, fact.session)
         self._over.pop(fact.owner, None)
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         self._forget(f"{fact.role}@{fact.machine}")
 
     @on("hardware.machine_switched_off")
-    def _switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
+    def _on_machine_switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
         for owner in {owner for owner, _ in self._waiting if owner.endswith(f"@{fact.machine}")}:
             self._forget(owner)
 
@@ -195,20 +195,22 @@ class NoticesArrive(BoundedLiveness):
             self._requested.pop(owner, None)
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         self._times.setdefault(fact.slot, now_ns)
 
     def settled(self, now_ns: int) -> bool:
         """Return whether no watch notification is outstanding."""
-        return next(self._outstanding(), None) is None
+        return next(self._find_outstanding(), None) is None
 
-    def _outstanding(self) -> Iterator[tuple[Any, int, int]]:
+    def _find_outstanding(self) -> Iterator[tuple[Any, int, int]]:
         """Yield (watch, last slot seen, slot of the change) for each unfired watch whose path has changed."""
         for (owner, number), watch in self._waiting.items():
             since = self._since.get((owner, number))
             if owner in self._over or since is None or self._is_over(watch.session):
                 continue
-            changed = (slot for slot in self._tree.model.watched(watch.path, watch.what)[watch.path] if slot > since)
+            changed = (
+                slot for slot in self._tree.model.find_watched_changes(watch.path, watch.what)[watch.path] if slot > since
+            )
             first = next(changed, None)
             if first is not None:
                 yield watch, since, first
@@ -219,7 +221,7 @@ class NoticesArrive(BoundedLiveness):
 
     def at_end(self, now_ns: int) -> None:
         """Check that no watch notification is overdue."""
-        for watch, since, changed in self._outstanding():
+        for watch, since, changed in self._find_outstanding():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
             if due_ns <= now_ns and not self._recoverable.rejection_reason():
                 text = f"watch {watch.number} of {watch.owner} never reported that {watch.path} changed in slot {changed}"
@@ -251,32 +253,32 @@ class LocksAreGranted(BoundedLiveness):
         self._lost: dict[int, None] = {}
 
     @on("nuwa.lock_requested")
-    def _requested(self, now_ns: int, fact: _LockRequested) -> None:
+    def _on_lock_requested(self, now_ns: int, fact: _LockRequested) -> None:
         self.evaluated += 1
         if not fact.may_pause:
             self._first.setdefault(fact.lock, ("", now_ns))
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         for lock, (before, _) in self._first.items():
             if before not in self._model.nodes:
                 self._first[lock] = self._model.first_candidate(lock), now_ns
 
     @on("nuwa.elected")
-    def _elected(self, now_ns: int, fact: facts.Elected) -> None:
+    def _on_elected(self, now_ns: int, fact: facts.Elected) -> None:
         self._held[fact.path] = fact.token
 
     @on("nuwa.deposed")
-    def _deposed(self, now_ns: int, fact: facts.Deposed) -> None:
+    def _on_deposed(self, now_ns: int, fact: facts.Deposed) -> None:
         if fact.path in self._first and self._held.get(fact.path) == fact.token:
             del self._held[fact.path]
             self._first[fact.path] = self._first[fact.path][0], now_ns
 
     @on("nuwa.session_lost")
-    def _ended(self, now_ns: int, fact: facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._lost[fact.session] = None
 
-    def _blocked(self) -> Iterator[tuple[str, int]]:
+    def _find_blocked(self) -> Iterator[tuple[str, int]]:
         """Yield the first candidate of each free lock, and since when. NW9L checks those of lost sessions."""
         for lock, (path, since_ns) in self._first.items():
             node = self._model.nodes.get(path)
@@ -285,11 +287,11 @@ class LocksAreGranted(BoundedLiveness):
 
     def settled(self, now_ns: int) -> bool:
         """Return whether every lock is held or has no candidates."""
-        return next(self._blocked(), None) is None
+        return next(self._find_blocked(), None) is None
 
     def at_end(self, now_ns: int) -> None:
         """Check that no lock has been blocked for longer than the bound."""
-        for path, since_ns in self._blocked():
+        for path, since_ns in self._find_blocked():
             if max(since_ns, self._healed_ns) + self._bound_ns <= now_ns and not self._recoverable.rejection_reason():
                 self.violate(
                     now_ns, f"{path} has blocked its lock for {(now_ns - since_ns) / 1e9:.1f} s without holding it"

@@ -28,15 +28,15 @@ class ChangesOfMembersEnd(BoundedLiveness):
         self._open: tuple[int, Any] | None = None
 
     @on("hardware.disk_failed")
-    def _lost(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
+    def _on_disk_failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._able.discard(fact.disk.rpartition("/")[0])
 
     @on("nuwa.change_started")
-    def _on_started(self, now_ns: int, fact: facts.MemberChangeStarted) -> None:
+    def _on_member_change_started(self, now_ns: int, fact: facts.MemberChangeStarted) -> None:
         self._open = (now_ns, fact)
 
     @on("nuwa.server_replaced")
-    def _ended(self, now_ns: int, fact: facts.ServerReplaced) -> None:
+    def _on_server_replaced(self, now_ns: int, fact: facts.ServerReplaced) -> None:
         self.evaluated += 1
         self._open = None
 

@@ -37,7 +37,7 @@ class FreshReadsAreFresh(Invariant):
         self._slots: list[int] = []
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op in _WRITES:
             if not fact.error and (not self._slots or fact.zxid > self._slots[-1]):
                 self._times_ns.append(now_ns)
@@ -71,7 +71,7 @@ class ReadsQueryTheNewestLeader(Invariant):
         self._of: dict[tuple[str, int], int] = {}
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
+    def _on_leader_elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
         ballots = self._ballots.setdefault(fact.group, [])
         if not ballots or fact.ballot > ballots[-1]:
             self._times_ns.setdefault(fact.group, []).append(now_ns)
@@ -79,7 +79,7 @@ class ReadsQueryTheNewestLeader(Invariant):
         self._of[fact.group, fact.member] = fact.ballot
 
     @on("replog.read_allowed")
-    def _allowed(self, now_ns: int, fact: replog_facts.ReadAllowed) -> None:
+    def _on_read_allowed(self, now_ns: int, fact: replog_facts.ReadAllowed) -> None:
         self.evaluated += 1
         known = bisect_left(self._times_ns.get(fact.group, []), fact.requested_ns)
         if not known:

@@ -67,17 +67,17 @@ class _Names(BoundedLiveness):
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     @on("kuafu.server_started")
-    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
+    def _on_server_started(self, now_ns: int, fact: _ServerStarted) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
     @on("kuafu.server_stopped")
-    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
+    def _on_server_stopped(self, now_ns: int, fact: _ServerStopped) -> None:
         server = self._servers[fact.service, fact.address]
         if server.ended_ns < 0:
             server.ended_ns = now_ns
 
     @on("nuwa.resolved")
-    def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
+    def _on_service_resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
         self._known[fact.machine, fact.service] = tuple(fact.addresses.split(",")) if fact.addresses else ()
 
     def _in_core(self, address: str) -> bool:
@@ -123,26 +123,26 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
-        super()._on_started(now_ns, fact)
+    def _on_server_started(self, now_ns: int, fact: _ServerStarted) -> None:
+        super()._on_server_started(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
         self._restart(now_ns)
 
-    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
+    def _on_server_stopped(self, now_ns: int, fact: _ServerStopped) -> None:
         self._evaluate_spread(now_ns)
         self._evaluate_listed(now_ns, fact.service, fact.address)
-        super()._over(now_ns, fact)
+        super()._on_server_stopped(now_ns, fact)
         self._restart(now_ns)
 
-    def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
-        super()._resolved(now_ns, fact)
+    def _on_service_resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
+        super()._on_service_resolved(now_ns, fact)
         self._restart(now_ns)
 
     # Calls succeed
 
     @on("kuafu.call")
-    def _called(self, now_ns: int, fact: _Called) -> None:
+    def _on_called(self, now_ns: int, fact: _Called) -> None:
         if fact.start_ns < self._healed_ns + self._bound_ns or not fact.server.startswith("nuwa://"):
             return
         service = fact.server.rpartition("/")[2]
@@ -166,7 +166,7 @@ class FoundAgain(_Names):
         self._agreed = bool(known) and same and now_ns >= self._healed_ns
 
     @on("kuafu.rpc_run")
-    def _ran(self, now_ns: int, fact: protocols.RpcRun) -> None:
+    def _on_rpc_run(self, now_ns: int, fact: protocols.RpcRun) -> None:
         if self._agreed:
             self._runs[fact.server] = self._runs.get(fact.server, 0) + 1
 

@@ -70,13 +70,13 @@ class TreeModel:
         files = tuple(entry for entry in values.items() if not entry[0].endswith("/"))
         return "", str(tuple(values) if kind == "names" else files)
 
-    def watched(self, path: str, what: str) -> dict[str, list[int]]:
+    def find_watched_changes(self, path: str, what: str) -> dict[str, list[int]]:
         """Return the slots of the changes that a watch covers, by the path that a notification names."""
         if what == "below":
             return {other: slots for other, slots in self.changes.items() if other.startswith(path) and other != path}
         return {path: (self.renames if what == "names" else self.changes).get(path, [])}
 
-    def found(self, path: str, value: str, version: int, session: int) -> None:
+    def add_initial_node(self, path: str, value: str, version: int, session: int) -> None:
         """Add a node that exists at the start of the run."""
         self._set(path, Node(value, version, session))
 
@@ -118,7 +118,7 @@ class TreeModel:
         if fact.error in _TAKEN_AT_THEIR_WORD:
             return fact.error, fact.result
         if fact.op == "multi":
-            return self._several(fact)
+            return self._apply_multi(fact)
         if fact.op == "create":
             return self._create(fact)
         node = self.nodes.get(fact.path)
@@ -148,7 +148,7 @@ class TreeModel:
         self._set(path, Node(fact.value, 0, fact.session if fact.ephemeral else 0))
         return "", path
 
-    def _several(self, fact: facts.CommandApplied) -> tuple[str, str]:
+    def _apply_multi(self, fact: facts.CommandApplied) -> tuple[str, str]:
         """Apply all changes of a ``multi``, or none if one of them fails on a copy of the tree."""
         parts = []
         for index, change in enumerate(filter(None, fact.value.split(";"))):

@@ -395,7 +395,7 @@ class ChunkServer:
             stops_all_writes=stops_all_writes(self._config, self._machine),
         )
 
-    def registered(self, reply: HoldingsRead) -> int:
+    def accept_registration(self, reply: HoldingsRead) -> int:
         """Handle the master's reply to a replica report: drop unwanted replicas and return the master's epoch.
 
         Returns 0 if the reply is from a deposed master.

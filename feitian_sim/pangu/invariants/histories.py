@@ -26,14 +26,14 @@ class LinearizableTree(Linearizable):
     model = FileSystem
     operations: ClassVar[Mapping[str, str]] = {op: op for op in _FILES + _DIRECTORIES} | {"list": "names", "read": "size"}
 
-    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def parse_request(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return the key of the object operated on, and the operation's argument for the model.
 
         All files of a load count as one object, since a rename touches two names and a listing touches all.
         """
         return fact.load, _file_argument(fact, op)
 
-    def answered(self, op: str, text: str) -> Any:
+    def parse_result(self, op: str, text: str) -> Any:
         """Parse the recorded result ``text`` of ``op`` into the value that the model returns."""
         if text.startswith("!"):
             return Rejection(text[1:])

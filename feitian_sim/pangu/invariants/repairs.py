@@ -58,7 +58,7 @@ class LostCopiesAreReplaced(Invariant):
     @on("pangu.chunk_status")
     def _chunk(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         core, holders = self._core, fact.holders.split()
-        if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
+        if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.select_healed(fact.believed):
             self.evaluated += 1
             if len(fact.believed.split()) < min(core.replicas - fact.blocked, len(holders)):
                 self.violate(
@@ -69,7 +69,7 @@ class LostCopiesAreReplaced(Invariant):
     def _stripe(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
         if self._is_due(now_ns, 0, fact.pieces) and not fact.missing:
             self.evaluated += 1
-            places = min(fact.pieces - fact.blocked, len(self._core.running("pangu.chunkserver")))
+            places = min(fact.pieces - fact.blocked, len(self._core.list_running("pangu.chunkserver")))
             is_short = len(fact.servers.split()) < places
             # The master's report alone is no excuse: it must be of this stripe, and a piece must be outside the core.
             is_reported = any(int(chunk) in self._unavailable for chunk in fact.chunks.split())

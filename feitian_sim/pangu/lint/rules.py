@@ -33,7 +33,7 @@ from feitian_sim.pangu.loads.config import AppendLoad, FileHistoryLoad, LogHisto
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.pangu.rebalance import Rebalancer
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, dotted, shortened
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, format_key_path, format_names
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit
 from feitian_sim.workloads.popularity_config import ZipfPopularity
@@ -78,7 +78,7 @@ def added_kind_exists(scenario: LintContext) -> Iterator[Problem]:
         return
     kinds = [kind.name for kind in cluster.kinds if kind.name and kind.machine.disk_count]
     if requested not in kinds:
-        known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
+        known = f"those with disks are {format_names(kinds)}" if kinds else "cluster.machines has none with disks"
         yield scenario.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {requested!r}: {known}")
 
 
@@ -272,7 +272,7 @@ def code_applies(scenario: LintContext) -> Iterator[Problem]:
     """Warn of loads on random access files under an erasure code."""
     for path, load in scenario.items("load"):
         if uses_blocks(load):
-            yield from warn_of_uncoded_blocks(scenario, f"the block reads and writes of {dotted(path)}")
+            yield from warn_of_uncoded_blocks(scenario, f"the block reads and writes of {format_key_path(path)}")
 
 
 def warn_of_uncoded_blocks(scenario: LintContext, subject: str) -> Iterator[Problem]:

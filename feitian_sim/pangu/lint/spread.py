@@ -20,7 +20,7 @@ from feitian_sim.pangu.placement.crush_cluster_map import choose_steps
 from feitian_sim.pangu.placement.rule import SpreadRule, domains
 from feitian_sim.pangu.placement.spread import home_rules, rule_for, under_rule
 from feitian_sim.pangu.redundancy import Redundancy, Replication
-from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
+from feitian_sim.runtime.lint import KeyPath, LintContext, format_key_path
 
 _SPREAD: KeyPath = ("pangu", "spread")
 _READS = (("cluster",), _SPREAD, ("pangu", "replicas"), ("pangu", "redundancy"), ("pangu", "placement"))
@@ -176,7 +176,9 @@ def _find_user_of_replicas(scenario: LintContext, pangu: PanguConfig) -> str | N
         return "; new data is replicated before it is coded: set pangu.coding.on_write: true, or lower pangu.replicas"
     for path, load in scenario.items("load"):
         if not isinstance(load, ReadLoad | WriteLoad | MixLoad) or (isinstance(load, MixLoad) and load.ratios.append):
-            return f"; {dotted(path)} may use appends, logs or blocks, which stay replicated: lower pangu.replicas"
+            return (
+                f"; {format_key_path(path)} may use appends, logs or blocks, which stay replicated: lower pangu.replicas"
+            )
     return None
 
 

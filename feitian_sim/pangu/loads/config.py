@@ -16,7 +16,7 @@ from feitian_sim.kernel import (
     written,
 )
 from feitian_sim.kernel.settings.merge import OneValue
-from feitian_sim.workloads.history_config import HistoryLoad, unscripted
+from feitian_sim.workloads.history_config import HistoryLoad, find_script_problems
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import Load, PacedLoad
@@ -226,7 +226,7 @@ class FileHistoryLoad(HistoryLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return unscripted(self.script or (), self.clients, tuple(FileHistoryRatios.model_fields))
+        return find_script_problems(self.script or (), self.clients, tuple(FileHistoryRatios.model_fields))
 
 
 def _over_problems(over: str, scope: LoadScope, *, writes: bool) -> list[str]:

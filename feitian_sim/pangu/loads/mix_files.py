@@ -28,7 +28,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.settings.data_files import open_text
 from feitian_sim.pangu.loads.online_config import OnlineMix
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import table_rows, text_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, table_rows, text_rows
 
 _BLOCK_BYTES = 4096
 _SECTOR_BYTES = 512
@@ -102,19 +102,19 @@ def _sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]
     for line, (_, _, _, sectors, is_read) in text_rows(path, account, 5, "#"):
         try:
             yield (
-                ("read" if whole(is_read, "the last field", 0) else "write"),
-                whole(sectors, "sectors", 1) * _SECTOR_BYTES,
+                ("read" if parse_integer(is_read, "the last field", 0) else "write"),
+                parse_integer(sectors, "sectors", 1) * _SECTOR_BYTES,
             )
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
 
 
 def _scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
     for line, (op, size) in table_rows(path, account, ("op", "size")):
         try:
-            yield {"28": "read", "2a": "write"}.get(op, op), whole(size, "size", 0)
+            yield {"28": "read", "2a": "write"}.get(op, op), parse_integer(size, "size", 0)
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
 
 
 def _of_trace(rows: Iterator[tuple[str, int]], account: TraceAccount) -> Sizes:

@@ -347,7 +347,7 @@ class Master:
         """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
         effects: list[Effect] = []
         scan_ns = self.context.config.heartbeat.scan
-        for server in self.context.detector.silent(now_ns // scan_ns * scan_ns):
+        for server in self.context.detector.pop_timed_out(now_ns // scan_ns * scan_ns):
             effects += self._declare_dead(server, now_ns)
         self._retry(lambda retry: retry.due_ns <= now_ns)
         effects += [self.context.drop(*order) for order in self.context.orphans.due(now_ns, self._is_left_over)]

@@ -204,7 +204,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
 
     # From the election to the term
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Handle winning the election: become leader of the replicated log, then start serving."""
         if self._log.is_leader:
             self._leads(self._log.epoch)
@@ -213,7 +213,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         else:
             self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
-    def deposed(self) -> None:
+    def on_deposed(self) -> None:
         """Resign the leadership of the log."""
         self._stop_campaign()
         if self.process.alive:
@@ -263,7 +263,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
             self._elected_ns = self._sim.now
             self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
-    def ended(self, term: LeaderTerm) -> None:
+    def on_term_ended(self, term: LeaderTerm) -> None:
         """Cancel the term's work in progress."""
         term.end()
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))

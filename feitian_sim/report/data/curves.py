@@ -362,7 +362,7 @@ def _add_latencies(curves: RunCurves, run: Tables, load: str, requests: LoadRequ
     if requests.weight is None:
         curves.dots[load] = place_dots(requests, curves.triggers)
     # Requests that started shortly before the end are no sign of a problem.
-    if (open_s := float(requests.lasted_s(requests.in_flight).max(initial=0.0))) > np.diff(windows).max():
+    if (open_s := float(requests.compute_durations_s(requests.in_flight).max(initial=0.0))) > np.diff(windows).max():
         curves.oldest_open_s[load] = open_s
 
 
@@ -483,7 +483,7 @@ def _count_in_flight(requests: LoadRequests, edges: Floats) -> Floats:
     ended = ~requests.in_flight
     end_s = requests.end_s[ended]
     if requests.weight is not None:
-        return counts(end_s, edges, requests.weights(ended) * requests.lasted_s(ended)) / np.diff(edges)
+        return counts(end_s, edges, requests.weights(ended) * requests.compute_durations_s(ended)) / np.diff(edges)
     steps = np.append(np.ones(len(requests.start_s)), -np.ones(len(end_s)))
     return peaks(np.append(requests.start_s, end_s), steps, edges)
 

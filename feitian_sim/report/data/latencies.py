@@ -182,7 +182,7 @@ def _estimate_rank_error(requests: LoadRequests, row_windows: Column, count: int
     for window in np.unique(row_windows):
         is_inside = row_windows == window
         failed = requests.failed[is_inside]
-        latency_s = requests.lasted_s(is_inside)
+        latency_s = requests.compute_durations_s(is_inside)
         # As in Durations.with_failures.
         np.maximum(latency_s, np.max(latency_s, where=~failed, initial=0.0), out=latency_s, where=failed)
         repeats = requests.weights(is_inside).astype(np.float64)

@@ -38,11 +38,11 @@ class CommandsKeepTheirOrder(Invariant):
         self._targets: dict[str, _Target] = {}
 
     @on("runtime.command_issued")
-    def _issued(self, now_ns: int, fact: command_facts.CommandIssued) -> None:
+    def _on_command_issued(self, now_ns: int, fact: command_facts.CommandIssued) -> None:
         self._targets.setdefault(fact.target, _Target()).issued.append(fact.command)
 
     @on("runtime.command_applied")
-    def _applied(self, now_ns: int, fact: command_facts.CommandApplied) -> None:
+    def _on_command_applied(self, now_ns: int, fact: command_facts.CommandApplied) -> None:
         target = self._targets.get(fact.target)
         # What a deposed leader applies never becomes durable.
         if target is None or fact.epoch < target.epoch or fact.command not in target.issued:
@@ -72,7 +72,7 @@ class RequestsTakeEffectOnce(Invariant):
         self._is_rejected: dict[tuple[str, str], bool] = {}
 
     @on("runtime.request_decided")
-    def _decided(self, now_ns: int, fact: command_facts.RequestDecided) -> None:
+    def _on_request_decided(self, now_ns: int, fact: command_facts.RequestDecided) -> None:
         self.evaluated += 1
         key = fact.service, fact.token
         was_rejected = self._is_rejected.get(key)

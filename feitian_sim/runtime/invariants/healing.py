@@ -31,7 +31,7 @@ class HealthReturns(EventualInvariant):
         self._backlogs: dict[Hashable, int] = {}
 
     @on("runtime.health_status")
-    def _on_report(self, now_ns: int, fact: status_facts.HealthStatus) -> None:
+    def _on_health_status(self, now_ns: int, fact: status_facts.HealthStatus) -> None:
         self._reported.append((now_ns, fact))
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -66,7 +66,7 @@ class CostReturns(EventualInvariant):
         self._excesses: dict[str, int] = {}
 
     @on("runtime.cost_status")
-    def _on_report(self, now_ns: int, fact: status_facts.CostStatus) -> None:
+    def _on_cost_status(self, now_ns: int, fact: status_facts.CostStatus) -> None:
         self._excesses.pop(fact.gauge, None)
         if fact.gauge in self._limits:
             self.evaluated += 1

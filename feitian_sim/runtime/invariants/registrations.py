@@ -52,7 +52,7 @@ class WorkersRegister(EventualInvariant):
         self._workers: dict[str, status_facts.WorkersStatus] = {}
 
     @on("runtime.workers_status")
-    def _on_report(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
+    def _on_workers_status(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
         self._workers[fact.role] = fact
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -63,7 +63,7 @@ class WorkersRegister(EventualInvariant):
                 continue
             status, registered = core.roles[role], workers.registered.split()
             serving, running, retired = status.serving.split(), status.running.split(), workers.retired.split()
-            for machine in core.running(role):
+            for machine in core.list_running(role):
                 self.evaluated += 1
                 if (machine not in registered or machine not in serving) and machine not in retired:
                     text = f"{role} on {machine} runs and is not registered with the {workers.leader_role}"
@@ -90,13 +90,13 @@ class LeadersServe(EventualInvariant):
         self._session_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
+    def _on_name_status(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._session_ns[fact.service] = fact.session_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the roles that have no leader, and the quorum members that follow no leader."""
         for role, status in self.core.roles.items():
-            running = self.core.running(role) if status.is_elected else []
+            running = self.core.list_running(role) if status.is_elected else []
             self.evaluated += bool(running)
             if running and not status.leader:
                 # A dead leader stays elected until its session ends.
@@ -106,7 +106,7 @@ class LeadersServe(EventualInvariant):
                 if machine not in status.serving.split():
                     yield Open((role, machine), f"{role} on {machine} runs and follows no leader")
 
-    def overdue(self, now_ns: int, promise: Open, text: str) -> None:
+    def on_overdue(self, now_ns: int, promise: Open, text: str) -> None:
         """Report the condition, unless the role cannot have a leader without a lost local disk."""
         is_pinned = any(status.is_pinned and role == promise.key for role, status in self.core.roles.items())
         if not self.excuse("local-disk-lost", is_pinned and self.core.pinned.prevent_all_elections()):
@@ -129,17 +129,17 @@ class NamesLeadToServers(EventualInvariant):
         self._missing_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
+    def _on_name_status(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._names[fact.service] = fact
         self._known[fact.service] = [("Nuwa", fact.listed)]
 
     @on("runtime.name_known")
-    def _resolved(self, now_ns: int, fact: status_facts.NameKnown) -> None:
+    def _on_name_known(self, now_ns: int, fact: status_facts.NameKnown) -> None:
         if fact.machine in self.core.machines:
             self._known[fact.service].append((fact.machine, fact.addresses))
 
     @on("runtime.session_missing")
-    def _missing(self, now_ns: int, fact: status_facts.SessionMissing) -> None:
+    def _on_session_missing(self, now_ns: int, fact: status_facts.SessionMissing) -> None:
         self._missing_ns[fact.machine] = now_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -149,10 +149,10 @@ class NamesLeadToServers(EventualInvariant):
             if time_ns == now_ns and machine in core.machines:
                 yield Open(machine, f"the Nuwa agent of {machine} has no session")
         for service, name in self._names.items():
-            for machine in core.among(name.absent):
+            for machine in core.select_healed(name.absent):
                 yield Open((service, machine), f"{machine} runs {service} and is no candidate in its election")
             servers = name.servers.split()
-            if not servers and core.among(name.candidates):
+            if not servers and core.select_healed(name.candidates):
                 yield Open(service, f"no server of {service} is elected, of {name.candidates}", name.session_ns)
             wanted = [server for server in servers if _machine_of(server) in core.machines]
             for knower, addresses in self._known[service]:
@@ -182,30 +182,32 @@ class NodesComeBack(EventualInvariant):
         self._away: dict[str, int] = {}
 
     @on("dayu.node_offline")
-    def _lost(self, now_ns: int, fact: _NodeOffline) -> None:
+    def _on_node_offline(self, now_ns: int, fact: _NodeOffline) -> None:
         self._away[fact.machine] = 0
 
     @on("dayu.installed")
-    def _installed(self, now_ns: int, fact: _Installed) -> None:
+    def _on_installed(self, now_ns: int, fact: _Installed) -> None:
         if fact.machine in self._away and not fact.error:
             self._away[fact.machine] += 1
 
     @on("dayu.node_back", "hardware.machine_switched_off")
-    def _back(self, now_ns: int, fact: _NodeBack | hardware_facts.MachineSwitchedOff) -> None:
+    def _on_node_back_or_switched_off(self, now_ns: int, fact: _NodeBack | hardware_facts.MachineSwitchedOff) -> None:
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the healthy machines that Dayu still counts as offline, except those needed for a quorum."""
         core = self.core
         self.evaluated += 1
-        nodes = core.running("dayu.node")
+        nodes = core.list_running("dayu.node")
         for machine, steps in self._away.items():
             if machine in nodes and core.can_lead("dayu.source") and not self._is_needed(machine):
                 yield Open((machine, steps), f"{machine} answers, and Dayu counts it as offline")
 
     def _is_needed(self, machine: str) -> bool:
         """Whether an elected role would lose its quorum of healthy machines without ``machine``."""
-        groups = [(self.core.running(status.role), status) for status in self.core.roles.values() if status.is_elected]
+        groups = [
+            (self.core.list_running(status.role), status) for status in self.core.roles.values() if status.is_elected
+        ]
         return any(
             machine in up and not self.core.has_quorums(status, [other for other in up if other != machine])
             for up, status in groups

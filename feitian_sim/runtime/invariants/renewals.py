@@ -84,23 +84,23 @@ class CapabilitiesAreRenewed(EventualInvariant):
         self._revoked: dict[str, None] = {}
 
     @on("zhongkui.revoked")
-    def _barred(self, now_ns: int, fact: _Revoked) -> None:
+    def _on_revoked(self, now_ns: int, fact: _Revoked) -> None:
         self._revoked[fact.subject] = None
 
     @on("zhongkui.issued")
-    def _issued(self, now_ns: int, fact: _Issued) -> None:
+    def _on_issued(self, now_ns: int, fact: _Issued) -> None:
         self.evaluated += 1
         self._revoked.pop(fact.subject, None)
 
     @on("zhongkui.renewal_due")
-    def _on_report(self, now_ns: int, fact: _RenewalDue) -> None:
+    def _on_renewal_due(self, now_ns: int, fact: _RenewalDue) -> None:
         if now_ns != self._due_at_ns:
             self._due, self._due_at_ns = [], now_ns
         self._due.append(fact)
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the capability renewals that are due but not done, on machines in the checker's healthy set."""
-        for due in self._due if now_ns == self._due_at_ns and self.core.running(_AUTHORITY) else ():
+        for due in self._due if now_ns == self._due_at_ns and self.core.list_running(_AUTHORITY) else ():
             if due.machine in self.core.machines and due.subject not in self._revoked:
                 text = f"{due.subject} on {due.machine} has not renewed what expires at {due.expires_ns / 1e9:.1f} s"
                 yield Open((due.machine, due.subject, due.expires_ns), text, due.retry_ns)
@@ -123,17 +123,19 @@ class KeyUpdatesArrive(EventualInvariant):
         self._known: dict[str, int] = {}
 
     @on("zhongkui.key_rotated", "zhongkui.revoked")
-    def _changed(self, now_ns: int, fact: Fact) -> None:
+    def _on_rotation_or_revocation(self, now_ns: int, fact: Fact) -> None:
         self._made_ns.append(now_ns)
 
     @on("zhongkui.key_updates_received")
-    def _on_received(self, now_ns: int, fact: _KeyUpdatesReceived) -> None:
+    def _on_key_updates_received(self, now_ns: int, fact: _KeyUpdatesReceived) -> None:
         self.evaluated += 1
         self._known[fact.machine] = fact.version
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the healthy machines that have not received the latest key or revocation update."""
-        for machine in self.core.running("zhongkui.agent") if self._made_ns and self.core.running(_AUTHORITY) else ():
+        for machine in (
+            self.core.list_running("zhongkui.agent") if self._made_ns and self.core.list_running(_AUTHORITY) else ()
+        ):
             known = self._known.get(machine, 0)
             if known < len(self._made_ns):
                 # The authority doubles its backoff, so the next pause is about as long as all earlier ones together.
@@ -162,11 +164,11 @@ class LeasesAreRenewed(Invariant):
         self._fault_free_ns = core.healed_ns
 
     @on("faults.started", "faults.ended", "dayu.process_stopped", "hardware.machine_switched_off")
-    def _disturbed(self, now_ns: int, fact: Fact) -> None:
+    def _on_disturbance(self, now_ns: int, fact: Fact) -> None:
         self._fault_free_ns = max(self._fault_free_ns, now_ns)
 
     @on("run.inspected")
-    def _inspected(self, now_ns: int, fact: status_facts.Inspected) -> None:
+    def _on_inspected(self, now_ns: int, fact: status_facts.Inspected) -> None:
         core = self._core
         if not core.is_healthy or any(
             status.leader and status.leader not in core.machines for status in core.roles.values()
@@ -175,26 +177,26 @@ class LeasesAreRenewed(Invariant):
         self.evaluated += now_ns >= self._fault_free_ns + core.bound_ns
 
     @on("fuxi.partition_unloaded")
-    def _unloaded(self, now_ns: int, fact: _PartitionUnloaded) -> None:
+    def _on_partition_unloaded(self, now_ns: int, fact: _PartitionUnloaded) -> None:
         if fact.reason == "lease" and fact.machine in self._core.machines:
-            self._expired(now_ns, f"the lease of worker {fact.worker} of {fact.app} on {fact.machine}")
+            self._evaluate_expiry(now_ns, f"the lease of worker {fact.worker} of {fact.app} on {fact.machine}")
 
     @on("fuxi.machine_lost")
-    def _lost(self, now_ns: int, fact: _MachineLost) -> None:
-        if fact.machine in self._core.running("fuxi.tubo"):
-            self._expired(now_ns, f"the registration of the Tubo on {fact.machine}")
+    def _on_machine_lost(self, now_ns: int, fact: _MachineLost) -> None:
+        if fact.machine in self._core.list_running("fuxi.tubo"):
+            self._evaluate_expiry(now_ns, f"the registration of the Tubo on {fact.machine}")
 
     @on("pangu.server_dead")
-    def _dead(self, now_ns: int, fact: _ServerDead) -> None:
-        if fact.server in self._core.running("pangu.chunkserver"):
-            self._expired(now_ns, f"the registration of the chunk server on {fact.server}")
+    def _on_server_dead(self, now_ns: int, fact: _ServerDead) -> None:
+        if fact.server in self._core.list_running("pangu.chunkserver"):
+            self._evaluate_expiry(now_ns, f"the registration of the chunk server on {fact.server}")
 
     @on("nuwa.session_lost")
-    def _ended(self, now_ns: int, fact: nuwa_facts.SessionLost) -> None:
+    def _on_session_lost(self, now_ns: int, fact: nuwa_facts.SessionLost) -> None:
         if fact.reason == "expired" and fact.owner.rpartition("@")[2].partition("#")[0] in self._core.machines:
-            self._expired(now_ns, f"the session of {fact.owner}")
+            self._evaluate_expiry(now_ns, f"the session of {fact.owner}")
 
-    def _expired(self, now_ns: int, what: str) -> None:
+    def _evaluate_expiry(self, now_ns: int, what: str) -> None:
         if now_ns >= self._fault_free_ns + self._core.bound_ns:
             self.violate(
                 now_ns, f"{what} expired, {(now_ns - self._fault_free_ns) / 1e9:.1f} s after the last disturbance"

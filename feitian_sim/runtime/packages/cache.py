@@ -52,9 +52,9 @@ class PackageCache:
     def _forget(self) -> None:
         """Mark all pending downloads as ended, because the process has died."""
         for name in list(self._coming):
-            self._arrived(name)
+            self._end_unfinished(name)
 
-    def _arrived(self, name: str) -> None:
+    def _end_unfinished(self, name: str) -> None:
         """Remove a package from the simulation's unfinished work once its download succeeds or fails."""
         number = self._coming.pop(name, None)
         if number is not None:
@@ -86,7 +86,7 @@ class PackageCache:
         assert context is not None, "nothing is fetched without a source"
         place = self._store.place_of(name)
         if place is None:
-            self._ended(name, "no-disk")
+            self._notify_waiters(name, "no-disk")
         else:
             context.endpoint.owner.process(self._download(name, place, requested_ns, context))
 
@@ -98,19 +98,19 @@ class PackageCache:
         except (PackageMissing, SourceUnavailable) as error:
             waited_ns = self._datacenter.sim.now - requested_ns
             if isinstance(error, PackageMissing) and waited_ns >= self._settings.missing_ns:
-                self._ended(name, "no-package")
+                self._notify_waiters(name, "no-package")
             else:
                 context.endpoint.owner.call_later(self._settings.retry_ns, self._start, name, requested_ns)
             return
-        then = partial(self._fetched, name, place, size_bytes)
+        then = partial(self._on_fetched, name, place, size_bytes)
         Download(name, size_bytes, place, context, requested_ns, then).start()
 
-    def _fetched(self, name: str, place: Deposit, size_bytes: int, ok: bool) -> None:
-        self._arrived(name)
+    def _on_fetched(self, name: str, place: Deposit, size_bytes: int, ok: bool) -> None:
+        self._end_unfinished(name)
         unpack, pieces = self._settings.unpack, self._settings.pieces_in(size_bytes)
         unpacked_bytes = int(size_bytes * unpack.ratio)
         if not ok or not unpacked_bytes:
-            self._unpacked(name, place, pieces, ok)
+            self._on_unpacked(name, place, pieces, ok)
             return
         assert self._context is not None, "nothing is fetched without a source"
         self._datacenter.network.transfer(
@@ -120,20 +120,20 @@ class PackageCache:
             disks_write=place.disk.write_links,
             cap_bps=unpack.rate,
             owner=self._context.endpoint.owner,
-            on_done=lambda _: self._unpacked(name, place, pieces, True),
-            on_fail=lambda _, __: self._unpacked(name, place, pieces, False),
+            on_done=lambda _: self._on_unpacked(name, place, pieces, True),
+            on_fail=lambda _, __: self._on_unpacked(name, place, pieces, False),
         )
 
-    def _unpacked(self, name: str, place: Deposit, pieces: int, ok: bool) -> None:
+    def _on_unpacked(self, name: str, place: Deposit, pieces: int, ok: bool) -> None:
         """Mark the package as ready, or report "no-disk" if unpacking failed or the disk has lost the package."""
         if ok and place.is_there:
-            self._store.unpacked(name, pieces)
-            self._ended(name, "")
+            self._store.mark_unpacked(name, pieces)
+            self._notify_waiters(name, "")
         else:
             self._store.lose(name)
-            self._ended(name, "no-disk")
+            self._notify_waiters(name, "no-disk")
 
-    def _ended(self, name: str, reason: Reason) -> None:
-        self._arrived(name)
+    def _notify_waiters(self, name: str, reason: Reason) -> None:
+        self._end_unfinished(name)
         for then in self._waiting.pop(name, ()):
             then(reason)

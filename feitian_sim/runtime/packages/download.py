@@ -42,15 +42,15 @@ class DownloadSlots:
         event = self._sim.event()
         self._requested += 1
         heappush(self._waiting, (since_ns, self._requested, event))
-        self._next()
+        self._grant_free_slots()
         return event
 
     def release(self) -> None:
         """Free a slot."""
         self._free += 1
-        self._next()
+        self._grant_free_slots()
 
-    def _next(self) -> None:
+    def _grant_free_slots(self) -> None:
         while self._free and self._waiting:
             self._free -= 1
             heappop(self._waiting)[2].succeed()
@@ -118,7 +118,7 @@ class Download:
         ended, failed, since_ns = -1, "", self._requested_ns
         while not self._is_over:
             yield self._context.slots.take(since_ns)
-            place: PieceAt = yield from self._place(ended, failed)
+            place: PieceAt = yield from self._choose_next_piece(ended, failed)
             ended, failed = place.piece, ""
             comes = self._has | self._coming
             is_new = ended >= 0 and not comes >> ended & 1
@@ -132,7 +132,7 @@ class Download:
                 yield self._sim.timeout(self._settings.retry_ns)
                 since_ns = self._sim.now
 
-    def _place(self, ended: int, failed: str) -> Steps:
+    def _choose_next_piece(self, ended: int, failed: str) -> Steps:
         """Return the next package block to fetch and its source, querying the tracker if there is one."""
         endpoint, settings = self._endpoint, self._settings
         message = SeekPiece(
@@ -150,7 +150,7 @@ class Download:
         missing = self._all & ~(self._has | self._coming)
         # Each machine starts with a different piece, so that all servers of a package serve at once.
         turn = endpoint.machine.index % self._count
-        return PieceAt(_lowest(missing >> turn << turn or missing))
+        return PieceAt(_find_lowest_bit(missing >> turn << turn or missing))
 
     def _fetch(self, place: PieceAt) -> Steps:
         """Fetch one package block, and return whether it arrived."""
@@ -172,10 +172,10 @@ class Download:
         if not self._deposit.is_there:
             self._end(False)
         elif arrived:
-            self._arrived(place.piece)
+            self._on_piece_arrived(place.piece)
         return arrived
 
-    def _arrived(self, piece: int) -> None:
+    def _on_piece_arrived(self, piece: int) -> None:
         """Store a received package block, making it available to peers. End the download if it is complete."""
         self._context.store.put(self._package, piece)
         if self._has == self._all:
@@ -192,6 +192,6 @@ class Download:
             self._done(ok)
 
 
-def _lowest(pieces: int) -> int:
+def _find_lowest_bit(pieces: int) -> int:
     """Return the index of the lowest set bit, or -1 if no bit is set."""
     return (pieces & -pieces).bit_length() - 1

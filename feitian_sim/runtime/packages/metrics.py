@@ -15,7 +15,7 @@ def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Me
     """
     fetched = f"{subsystem}.package_fetched"
 
-    def took(tables: Tables) -> Measured:
+    def measure_fetch_time(tables: Tables) -> Measured:
         return tables.durations(tables.settled(fetched).get("took_s"), fetched)
 
     def from_peers(tables: Tables) -> Measured:
@@ -29,7 +29,7 @@ def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Me
             f"Time from {since} until all of it is on the machine's disk, before it is unpacked, of packages that "
             f"arrived after the warm-up ({fetched}). A package that had not arrived counts with the time until the end "
             "of the run.",
-            took,
+            measure_fetch_time,
             statistics=True,
             label=f"{subsystem.capitalize()} package download",
             category="duration",

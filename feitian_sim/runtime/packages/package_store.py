@@ -52,7 +52,7 @@ class PackageStore:
             disk = self._places[package].disk.name
             self._sim.emit(self._facts.stored(self._machine.name, disk, package, piece))
 
-    def unpacked(self, package: str, pieces: int) -> None:
+    def mark_unpacked(self, package: str, pieces: int) -> None:
         """Record that a package, consisting of ``pieces`` blocks, is complete and unpacked."""
         self._unpacked[package] = None
         if self._sim.facts.wants(self._facts.unpacked):

@@ -93,7 +93,7 @@ class Tracker:
         self._give_up(now_ns)
         if request.failed:
             self._drop_source(request.failed)
-        member = self._member(request)
+        member = self._find_or_add_member(request)
         self._end(member, request.ended)
         self._learn(member, request.have)
         if not member.missing:
@@ -116,7 +116,7 @@ class Tracker:
 
     # State
 
-    def _member(self, request: SeekPiece) -> _Member:
+    def _find_or_add_member(self, request: SeekPiece) -> _Member:
         member = self._members.get(request.machine)
         if member is None:
             member = _Member(request.machine, request.machine.partition("/")[0], request.incarnation, self._all)
@@ -131,11 +131,11 @@ class Tracker:
         """Record that a machine has exactly the package blocks in the bitmask ``have``."""
         if have == member.have:
             return
-        for piece in _bits(have & ~member.have):
+        for piece in _list_bits(have & ~member.have):
             self._end(member, piece)
             self._count[piece] += 1
         if lost := member.have & ~have:
-            for piece in _bits(lost):
+            for piece in _list_bits(lost):
                 self._count[piece] -= 1
             self._unlist(member, lost)
         fresh, member.have = have & ~member.have, have
@@ -184,7 +184,7 @@ class Tracker:
     def _list(self, member: _Member, pieces: int) -> None:
         """Record that a machine can send the package blocks in the bitmask ``pieces``."""
         name, rack = member.name, member.rack
-        for piece in _bits(pieces):
+        for piece in _list_bits(pieces):
             self._free[piece].setdefault(rack, {})[name] = None
         self._available |= pieces
         self._near[rack] = self._near.get(rack, 0) | pieces
@@ -192,7 +192,7 @@ class Tracker:
     def _unlist(self, member: _Member, pieces: int) -> None:
         """Record that a machine cannot send the package blocks in the bitmask ``pieces``."""
         name, rack = member.name, member.rack
-        for piece in _bits(pieces):
+        for piece in _list_bits(pieces):
             racks = self._free[piece]
             here = racks.get(rack)
             if here is None or here.pop(name, name) is not None or here:
@@ -254,20 +254,20 @@ class Tracker:
         # Machines that request at the same time start with different pieces.
         turn = len(self._in_flight) % self._pieces
         if self._may_seed:
-            piece = self._rarest(missing, turn)
+            piece = self._choose_rarest(missing, turn)
             if not self._count[piece] or not givable:
                 return PieceAt(piece)
-        piece = self._rarest(givable, turn)
+        piece = self._choose_rarest(givable, turn)
         racks, zone = self._free[piece], self._zones.get(member.rack)
         in_zone = (machines for rack, machines in racks.items() if self._zones.get(rack) == zone)
         here = racks.get(member.rack) or next(in_zone, None) or next(iter(racks.values()))
         return PieceAt(piece, next(iter(here)))
 
-    def _rarest(self, pieces: int, turn: int) -> int:
+    def _choose_rarest(self, pieces: int, turn: int) -> int:
         if pieces.bit_count() == 1:
             return pieces.bit_length() - 1
         count, among = self._count, self._pieces
-        return min(_bits(pieces), key=lambda piece: (count[piece], (piece - turn) % among))
+        return min(_list_bits(pieces), key=lambda piece: (count[piece], (piece - turn) % among))
 
     def _start(self, member: _Member, answer: PieceAt, now_ns: int) -> None:
         member.coming[answer.piece] = (answer.source, now_ns)
@@ -289,7 +289,7 @@ class Tracker:
 
 
 @lru_cache(1 << 10)
-def _bits(pieces: int) -> tuple[int, ...]:
+def _list_bits(pieces: int) -> tuple[int, ...]:
     """Return the indices of the set bits, in ascending order."""
     found = []
     while pieces:

@@ -24,15 +24,15 @@ def send_to_disk(
         disks_read=disks_read,
         disks_write=datacenter.disk(into_disk).write_links,
         owner=call.server.owner,
-        on_done=partial(_sent, call),
-        on_fail=partial(_not_sent, call),
+        on_done=partial(_on_sent, call),
+        on_fail=partial(_on_send_failed, call),
     )
     call.streams(flow)
 
 
-def _sent(call: IncomingCall, _: object) -> None:
+def _on_sent(call: IncomingCall, _: object) -> None:
     call.reply(PieceSent())
 
 
-def _not_sent(call: IncomingCall, _: object, reason: str) -> None:
+def _on_send_failed(call: IncomingCall, _: object, reason: str) -> None:
     call.fail(f"the transfer failed: {reason}")

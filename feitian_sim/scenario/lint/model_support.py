@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.runtime.lint import KeyPath, dotted
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.lint import KeyPath, format_key_path
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.batched_limits import list_simulated, list_simulated_faults, simulates_role
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
@@ -26,7 +26,7 @@ def list_unsupported(scenario: Scenario) -> dict[KeyPath, str]:
     batched = list_batched(scenario)
     reasons: dict[KeyPath, str] = {}
     if "fuxi" in batched:
-        omitted = resolved("feitian_sim.fuxi.batched.lint:list_omitted_items")(
+        omitted = resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted_items")(
             scenario.load, scenario.faults, scenario.operations, sections=scenario.configured()
         )
         reasons |= {path: f"Fuxi's batched model {what}:" for path, what in omitted}
@@ -49,7 +49,7 @@ def models_run_everything(partial_scenario: PartialScenario) -> Iterator[Problem
 def check_support(scenario: Scenario) -> None:
     """Raise ScenarioError for what the models cannot run, in a scenario that may not have been linted."""
     if unsupported := list_unsupported(scenario):
-        raise ScenarioError("\n".join(f"{dotted(path)}: {message}" for path, message in unsupported.items()))
+        raise ScenarioError("\n".join(f"{format_key_path(path)}: {message}" for path, message in unsupported.items()))
 
 
 def list_controller_limits(scenario: Scenario) -> dict[str, str]:

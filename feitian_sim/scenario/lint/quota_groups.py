@@ -19,7 +19,7 @@ from feitian_sim.fuxi.lint import (
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig, apply_share
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.runtime.lint import KeyPath, shortened
+from feitian_sim.runtime.lint import KeyPath, format_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 
 
@@ -37,7 +37,7 @@ def groups_admit(partial_scenario: PartialScenario) -> Iterator[Problem]:
         if not name:
             message = f"no quota group admits user {application.user!r}: see fuxi.schedule.groups"
         elif name not in groups:
-            message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
+            message = f"there is no quota group {name!r} (fuxi.schedule.groups: {format_names(list(groups))})"
         elif not _admits(groups[name], application.user):
             message = f"user {application.user!r} is not among the users of quota group {name!r}"
         else:

@@ -11,7 +11,7 @@ from feitian_sim.dayu.plan import Batch, PlanRejected
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, dotted, suggestion
+from feitian_sim.runtime.lint import KeyPath, format_key_path, suggestion
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned
@@ -59,7 +59,7 @@ def releases_are_possible(partial_scenario: PartialScenario) -> Iterator[Problem
                 for problem in problems_of(
                     partial_scenario.source.part(changed), type(configs[release.module]), error.errors()
                 ):
-                    yield Problem(problem.position, problem.message, f"{dotted(changed)}.{problem.key}")
+                    yield Problem(problem.position, problem.message, f"{format_key_path(changed)}.{problem.key}")
 
 
 def strategy_names_roles(partial_scenario: PartialScenario) -> Iterator[Problem]:

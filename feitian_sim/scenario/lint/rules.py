@@ -21,10 +21,10 @@ from feitian_sim.kernel.measures.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration, rounded_size
-from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
+from feitian_sim.operations.rules import check_operation, find_excess_removal, racks_left
 from feitian_sim.pangu.lint.spread import rule_of, wants_racks, widest_group
-from feitian_sim.runtime.lint import KeyPath, LintRule, shortened
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.lint import KeyPath, LintRule, format_names
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.runtime.workload_metrics import BY_WORKLOAD, explain_wrong_workload
 from feitian_sim.scenario import design_rows
 from feitian_sim.scenario.expectations import parse_expectation
@@ -127,7 +127,7 @@ def sampled_machines_exist(partial_scenario: PartialScenario) -> Iterator[Proble
     for place, pattern in enumerate(cluster.sample_machines):
         if not any(matches(pattern, *server) for server in servers):
             kinds = [kind.name for kind in cluster.kinds if kind.name]
-            known = f"{servers[0][0]} to {servers[-1][0]}" + (f"; kinds: {shortened(kinds)}" if kinds else "")
+            known = f"{servers[0][0]} to {servers[-1][0]}" + (f"; kinds: {format_names(kinds)}" if kinds else "")
             yield partial_scenario.problem(
                 ("cluster", "sample_machines", place), f"no server is called {pattern!r} ({known})"
             )
@@ -336,7 +336,7 @@ def operations_make_sense(partial_scenario: PartialScenario) -> Iterator[Problem
         for role, needed in _servers_needed(partial_scenario).items():
             if scenario.is_batched and not simulates_role(role, list_simulated(scenario)):
                 continue
-            for position, message in removed_servers(operations, where, role, needed):
+            for position, message in find_excess_removal(operations, where, role, needed):
                 yield partial_scenario.problem((*valid[position][0], "target"), message)
 
 
@@ -467,7 +467,7 @@ def _kind_problem(partial_scenario: PartialScenario, metric: str) -> str:
         section, key, names = "faults", "faults", list(dict.fromkeys(found))
     if kind in names or not partial_scenario.is_valid((section,)):
         return ""
-    named = f"allowed: {shortened(names)}" if names else f"{key} names none"
+    named = f"allowed: {format_names(names)}" if names else f"{key} names none"
     return f"there is no kind of {kinds.what} {kind!r} ({named})"
 
 
@@ -584,7 +584,7 @@ def _if_configured(section: str, reference: str) -> Check:
     """Return a check that imports and applies the checks at ``reference`` if the scenario has ``section``."""
 
     def check(partial_scenario: PartialScenario) -> Iterator[Problem]:
-        for rule in resolved(reference) if getattr(partial_scenario.scenario, section) is not None else ():
+        for rule in resolve_reference(reference) if getattr(partial_scenario.scenario, section) is not None else ():
             yield from rule(partial_scenario)
 
     return check
@@ -671,7 +671,7 @@ def warnings_of(partial_scenario: PartialScenario) -> Iterator[Problem]:
 def _apply(
     partial_scenario: PartialScenario, general: Sequence[Check], references: Sequence[str | None]
 ) -> Iterator[Problem]:
-    declared: list[LintRule] = [rule for reference in references if reference for rule in resolved(reference)]
+    declared: list[LintRule] = [rule for reference in references if reference for rule in resolve_reference(reference)]
     for rule in (*general, *declared):
         yield from rule(partial_scenario)
 

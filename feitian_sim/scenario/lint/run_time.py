@@ -11,8 +11,8 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.runtime.lint import KeyPath, dotted
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.lint import KeyPath, format_key_path
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
 from feitian_sim.scenario.lint.loads import load_names
@@ -48,12 +48,12 @@ def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
     if total_s <= _SLOW_S:
         return
     largest = max(parts_s, key=parts_s.__getitem__)
-    remedy = f"shorten the run or lower {dotted(largest)}" + ", or use fewer runs and variants" * (runs > 1)
+    remedy = f"shorten the run or lower {format_key_path(largest)}" + ", or use fewer runs and variants" * (runs > 1)
     if keys := _list_faster_models(partial_scenario):
         settings = " and ".join(f"{key}: batched" for key in keys)
         remedy = f"the scenario uses nothing that the much faster batched model lacks: set {settings}"
     minutes = float(f"{total_s / 60:.1g}")
-    message = f"its runs may take about {minutes:,.0f} CPU minutes, with the largest part for {dotted(largest)}; {remedy}"
+    message = f"its runs may take about {minutes:,.0f} CPU minutes, with the largest part for {format_key_path(largest)}; {remedy}"
     yield partial_scenario.problem(largest, message)
 
 
@@ -83,7 +83,7 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
         return []
     if "pangu" in sections and left_out(scenario.model_copy(update=faster)):
         return []
-    if "fuxi" in sections and any(resolved("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
+    if "fuxi" in sections and any(resolve_reference("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
         return []
     return [f"{name}.model" for name, config in sections.items() if config.model != "batched"]
 
@@ -102,7 +102,7 @@ def _estimate_request_s(load: Any, partial_scenario: PartialScenario) -> float:
     pangu = scenario.pangu
     if load.kind == "fuxi-jobs":
         programs = LoadCode([part for part in partial_scenario.policies if part.own.is_imported], Path())
-        estimate = resolved("feitian_sim.fuxi.loads.run_time:estimate_job_s")
+        estimate = resolve_reference("feitian_sim.fuxi.loads.run_time:estimate_job_s")
         return float(estimate(load, scenario.fuxi, pangu, scenario.cluster.server_count, programs))
     if isinstance(load, WriteLoad) and pangu is not None:
         step_bytes = min(load.write_size or pangu.chunk_size, pangu.chunk_size)

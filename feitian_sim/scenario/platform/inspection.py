@@ -108,7 +108,7 @@ class Inspections:
     def _emit_names(self, nuwa: NuwaCell) -> None:
         emit = self._context.sim.emit
         for service, named in nuwa.named.items():
-            lists = named.candidates(), named.addresses(), nuwa.listed(service)
+            lists = named.candidates(), named.addresses(), nuwa.list_addresses(service)
             candidates, servers, listed = (" ".join(entries) for entries in lists)
             emit(NameStatus(service, candidates, servers, listed, named.session_ns, " ".join(named.absent())))
         for agent in nuwa.agents:

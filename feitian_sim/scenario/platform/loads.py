@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.runtime.subsystem import LoadKind, resolved
+from feitian_sim.runtime.subsystem import LoadKind, resolve_reference
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load_kinds import KINDS, kind_of
 from feitian_sim.workloads.context import LoadContext, RunningLoad
@@ -60,7 +60,7 @@ def _running(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:
         return RunningController(load, name) if isinstance(load, Controller) else CustomRequests(load, name)
     kind = kind_of(load, kinds)
     if kind is not None:
-        made: RunningLoad = resolved(kind.run)(load, name)
+        made: RunningLoad = resolve_reference(kind.run)(load, name)
         return made
     missing = [method for method in ("setup", "start", "check") if not callable(getattr(load, method, None))]
     if missing:

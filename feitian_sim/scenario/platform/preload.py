@@ -6,7 +6,7 @@ from typing import Any
 
 from feitian_sim.pangu.master.server import MASTER_ROLE
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.roles import bare_machines, roles
@@ -24,7 +24,7 @@ def preload_options(scenario: Scenario, context: CellContext) -> dict[str, dict[
     loads = dict(zip(load_names(scenario.load), scenario.load, strict=True))
     options: dict[str, dict[str, Any]] = {}
     for hook in hooks:
-        for name, arguments in resolved(hook)(context, configs, loads).items():
+        for name, arguments in resolve_reference(hook)(context, configs, loads).items():
             # dict() raises if two subsystems pass the same argument.
             options[name] = dict(**options.get(name, {}), **arguments)
     return options

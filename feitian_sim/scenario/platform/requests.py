@@ -13,7 +13,7 @@ from feitian_sim.kernel.measures.request_latency import has_requests, loads_of
 from feitian_sim.kernel.measures.shortfall import Shortfall, find_shortfall
 from feitian_sim.pangu.facts.core import Progress
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.runtime.subsystem import Subsystem, resolve_reference
 from feitian_sim.workloads.facts import RequestEnded
 
 
@@ -30,7 +30,7 @@ def requests_of(
     whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
     for system in subsystems if len(kinds) == 1 else ():
         if system.requests and kinds[0].startswith(f"{system.name}."):
-            found: LoadRequests | None = resolved(system.requests)(whole_run)
+            found: LoadRequests | None = resolve_reference(system.requests)(whole_run)
             if found is not None and load in found.load:
                 return found.of_load(load)
     return LoadRequests.of_any_kind(whole_run, load, kinds)

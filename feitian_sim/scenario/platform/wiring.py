@@ -62,7 +62,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.health import diagnose_conditions
 from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations
 from feitian_sim.runtime.measured_run import MeasuredRun
-from feitian_sim.runtime.subsystem import building_order, resolved
+from feitian_sim.runtime.subsystem import resolve_reference, sort_by_dependencies
 from feitian_sim.runtime.workload_metrics import WORKLOAD_METRICS
 from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import (
@@ -158,7 +158,7 @@ class RunResult:
         yield from self.health
         yield from diagnose_recovery(scenario, self.facts, tables)
         for subsystem in scenario.measured:
-            yield from resolved(subsystem.diagnose)(run)
+            yield from resolve_reference(subsystem.diagnose)(run)
         yield from load_warnings(scenario.load, load_kinds(scenario.used), self.facts, tables)
         yield from ineffective_faults(tables)
         yield from diagnose_limitations(run, GENERAL)
@@ -458,7 +458,7 @@ class Platform:
         else:
             options = {PANGU.name: {"start_batched": self.batched.observed}}
         operator: operations.Operator | None = None
-        for subsystem in building_order(self._loaded.scenario.subsystems):
+        for subsystem in sort_by_dependencies(self._loaded.scenario.subsystems):
             if subsystem.name in configs:
                 cell = self.context.build(subsystem, configs[subsystem.name], **options.get(subsystem.name, {}))
                 if operated and isinstance(cell, PanguCell):
@@ -587,7 +587,10 @@ class Platform:
 
     def simulate(self) -> None:
         """Run to the end of the scenario. Raises InvariantError when an invariant or a user's assertion fails."""
-        with self.sim.activate(), nullcontext() if self.checker is None else self.checker.watching(lambda: self.sim.now):
+        with (
+            self.sim.activate(),
+            nullcontext() if self.checker is None else self.checker.guard_determinism(lambda: self.sim.now),
+        ):
             try:
                 self._simulate()
             except AssertionError as error:

@@ -18,7 +18,7 @@ from pydantic import BaseModel
 from feitian_sim.faults.custom import CustomFault
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.runtime.lint import nearest
+from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.plugins.loader import OwnClass, PluginFailure, fields_of
 from feitian_sim.scenario.plugins.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad
@@ -54,7 +54,7 @@ def list_likely_mistakes(own: OwnClass) -> Iterator[str]:
             yield f"{method.__qualname__} draws from a global generator, so its runs cannot be repeated: use self.random"
     for name, method in methods.items():
         is_called = name in used_names or any(hasattr(base, name) for base in (own.contract, *own.made.__bases__))
-        if not is_called and (intended := nearest(name, inherited)):
+        if not is_called and (intended := find_nearest(name, inherited)):
             yield f"{own.reference}.{name} overrides nothing; did you mean {intended}?"
         if _uses_global_generator(method):
             yield (

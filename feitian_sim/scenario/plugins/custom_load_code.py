@@ -15,7 +15,7 @@ from typing import Any
 from feitian_sim.kernel.problem import Position
 from feitian_sim.kernel.settings.data_files import find_data_file
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.load_kinds import kind_of
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
@@ -29,7 +29,7 @@ def named_by_loads(partial_scenario: PartialScenario, base_dir: Path, data_dirs:
     for path, load in partial_scenario.items("load"):
         kind = kind_of(load, partial_scenario.scenario.known_load_kinds)
         if kind is not None and kind.classes is not None:
-            yield from resolved(kind.classes)(
+            yield from resolve_reference(kind.classes)(
                 path, load, partial_scenario.source.data, lambda name: find_data_file(name, base_dir, data_dirs)
             )
 

@@ -13,8 +13,8 @@ from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.types import WithOwnPolicy
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted, in_order
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path, in_order
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.checks import check_class
 from feitian_sim.scenario.plugins.loader import OwnClass, blaming, instance_of, is_reference, load_class
@@ -90,7 +90,7 @@ def with_bound_policies(value: Any, parts: Sequence[OwnPart], path: KeyPath = ()
         else:
             value = bound if isinstance(value, dict) else type(value)(bound.values())
     if isinstance(value, WithOwnPolicy) and value.policy is not None:
-        return value.bound_to(next(part.create for part in parts if part.key == dotted((*path, "policy"))))
+        return value.bound_to(next(part.create for part in parts if part.key == format_key_path((*path, "policy"))))
     return value
 
 
@@ -129,8 +129,8 @@ def find(
         position = partial_scenario.source.value(named_class.place or named_class.path)
         try:
             module, _, name = named_class.contract.rpartition(".")
-            own = load_class(named_class.reference, base_dir, position, contract=resolved(f"{module}:{name}"))
-            part = OwnPart(dotted(named_class.path), own, named_class.options, position)
+            own = load_class(named_class.reference, base_dir, position, contract=resolve_reference(f"{module}:{name}"))
+            part = OwnPart(format_key_path(named_class.path), own, named_class.options, position)
             if own.is_imported:
                 _check_methods(part, named_class)
                 check_class(own)

@@ -34,7 +34,7 @@ from feitian_sim.kernel.errors import FeitianError, PluginError
 from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.data_files import INPUTS, copy_name, is_plain_name
-from feitian_sim.runtime.lint import ScenarioProblems, nearest, suggestion
+from feitian_sim.runtime.lint import ScenarioProblems, find_nearest, suggestion
 from feitian_sim.scenario.plugins.results import LAST_CALLED, guard_results
 from feitian_sim.scenario.plugins.session_classes import PREFIX, active_classes
 from feitian_sim.scenario.plugins.user_code import is_user_module, is_user_source, list_methods, list_user_bases
@@ -120,7 +120,7 @@ def load_class(reference: str, base_dir: Path, position: Position, contract: typ
             for name, value in vars(module).items()
             if isinstance(value, type) and value.__module__ == module.__name__
         )
-        near = nearest(match["name"], classes)
+        near = find_nearest(match["name"], classes)
         hint = f"; did you mean {match['file']}:{near}?" if near else ""
         found = f" (classes in it: {', '.join(classes)})" if classes else " (there is no class in it)"
         raise _rejected(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
@@ -346,7 +346,7 @@ def _source_text(file: Path, name: str, position: Position) -> str:
         return file.read_text(encoding="utf-8")
     except FileNotFoundError:
         others = sorted(other.name for other in file.parent.glob("*.py")) if file.parent.is_dir() else []
-        near = nearest(file.name, others)
+        near = find_nearest(file.name, others)
         hint = f"; did you mean {near}?" if near else ""
         raise _rejected(position, f"there is no file {name} in {file.parent}{hint}") from None
     except UnicodeDecodeError:

@@ -9,7 +9,7 @@ from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins.custom_parts import OwnPart
@@ -34,7 +34,7 @@ def custom_logs(scenario: Scenario, parts: Sequence[OwnPart]) -> dict[str, Custo
     for role, key in (
         (role, (system.name, "log", "quorums")) for system in scenario.subsystems for role in system.quorums
     ):
-        part = next((part for part in parts if part.key == dotted(key) and part.own.is_imported), None)
+        part = next((part for part in parts if part.key == format_key_path(key) and part.own.is_imported), None)
         if part is None or role not in (hosted := roles(scenario)):
             continue
         machines = list(hosted[role])

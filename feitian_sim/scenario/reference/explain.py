@@ -16,7 +16,7 @@ from feitian_sim.faults.severity import DRAWN
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.measures.metric import Metric, without_kind
 from feitian_sim.kernel.settings.value_errors import describe
-from feitian_sim.runtime.lint import dotted, nearest, shortened
+from feitian_sim.runtime.lint import find_nearest, format_key_path, format_names
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.renamed import REMOVED, new_name, renamed_metric
@@ -125,7 +125,7 @@ def _explain_key(key: str) -> Explanation:
         if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
             continue
         if not steps:
-            raise ScenarioError(_no_such_key(dotted(path[:depth]), str(part), found))
+            raise ScenarioError(_no_such_key(format_key_path(path[:depth]), str(part), found))
         # A kind in a list has no default: the list has.
         is_kind = all(at is None and step.tag == part for step, at in steps)
         chosen = is_kind
@@ -168,10 +168,10 @@ def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     if new := new_name(part, [*names, *below], parent):
         return f"{before}{part} was renamed to {before}{new}"
     metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
-    near = nearest(part, [*names, *below, *metrics])
+    near = find_nearest(part, [*names, *below, *metrics])
     hint = f"; did you mean {before + near!r}?" if near else ""
     what = f"{part!r} in {parent}" if parent else f"key or metric {part!r}"
-    return f"there is no {what}{hint} (allowed: {shortened(sorted(names))})"
+    return f"there is no {what}{hint} (allowed: {format_names(sorted(names))})"
 
 
 def _items(found: Iterable[Branch]) -> list[Branch]:
@@ -191,7 +191,7 @@ def _list_named_values(mappings: Iterable[Branch]) -> list[Branch]:
 def _is_name_of_item(found: list[Branch], part: str) -> bool:
     """Return whether ``part`` could be the name of a list item, like ``etl`` in ``load.etl.clients``."""
     names = [name for name, _ in _inside(found)]
-    return "name" in names and nearest(part, names) is None
+    return "name" in names and find_nearest(part, names) is None
 
 
 def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldInfo | None]]:
@@ -268,7 +268,7 @@ def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
         for kind, name, sign in _BOUNDS
         if isinstance(item, kind)
     ]
-    return shortened(list(dict.fromkeys([*names, *bounds])))
+    return format_names(list(dict.fromkeys([*names, *bounds])))
 
 
 def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:

@@ -18,7 +18,7 @@ from pydantic import BaseModel
 
 from feitian_sim.faults.triggers import declared_records
 from feitian_sim.kernel import Fact, ScenarioError
-from feitian_sim.runtime.lint import nearest
+from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.design_rows import DESIGN_ROWS
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.metrics import library
@@ -163,13 +163,13 @@ def _with_nearest(name: str, rejection: str) -> str:
         return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
     ids += declared_records(name.partition(".")[0]) if name != name.lower() else ()
-    near = nearest(
+    near = find_nearest(
         name,
         [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(known_invariants())],
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", rejection)
-    near = nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
+    near = find_nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
     return f"there is no {name!r}; did you mean {near!r}?" if near else rejection
 
 

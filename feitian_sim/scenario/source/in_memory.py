@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from feitian_sim.kernel.problem import DICT_NAME, Position
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.lint import format_key_path
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 
 
@@ -28,7 +28,7 @@ class InMemory:
     def source(self) -> Source:
         """A new copy of the data. The position of each value is its key path."""
         data = {key: value for key, value in json.loads(self.text).items() if not key.startswith("x-")}
-        places = {path: Position(f"{DICT_NAME} {dotted(path)}".rstrip()) for path in index_values(data)}
+        places = {path: Position(f"{DICT_NAME} {format_key_path(path)}".rstrip()) for path in index_values(data)}
         return Source(data, dict(places), places)
 
 

@@ -20,7 +20,7 @@ from pydantic import BaseModel
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.merge import KIND, PRESET, REPLACE, mark_replacement, merge, merge_keys
 from feitian_sim.kernel.settings.value_errors import describe
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path
 from feitian_sim.scenario.source.layers import KeySchema, apply_layer, merge_layer
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
@@ -129,7 +129,7 @@ def put(source: Source, path: KeyPath, value: Any, model: type[BaseModel]) -> No
     existing = index_values(source.data)
     ancestors = (path[:depth] for depth in range(1, len(path)))
     created = [ancestor for ancestor in ancestors if existing.get(ancestor) is None]
-    places = dict.fromkeys([*created, *index_values(value, path)], _place(dotted(path)))
+    places = dict.fromkeys([*created, *index_values(value, path)], _place(format_key_path(path)))
     layer = _build_layer(source.data, path, value, KeySchema(model))
     apply_layer(source, Source(layer, places, places), model)
 
@@ -167,7 +167,7 @@ def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any
 
 
 def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> None:
-    name, whole = dotted(path[:depth]), dotted(path)
+    name, whole = format_key_path(path[:depth]), format_key_path(path)
     if isinstance(part, str) and not isinstance(container, dict):
         raise _rejected(whole, f"{name} is {describe(container)}, not a mapping with a key {part!r}")
     if isinstance(part, int) and not isinstance(container, list):
@@ -180,7 +180,7 @@ def locate_override(override: str) -> Position:
     """Return the position that the problems of ``key=value`` have."""
     name = override.partition("=")[0]
     path = key_path(name)
-    return _place(dotted(path) if path else name)
+    return _place(format_key_path(path) if path else name)
 
 
 def _place(name: str) -> Position:

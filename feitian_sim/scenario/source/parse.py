@@ -21,7 +21,7 @@ from ruamel.yaml.reader import ReaderError
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.shipped_files import names_like
 from feitian_sim.kernel.settings.value_errors import describe
-from feitian_sim.runtime.lint import nearest
+from feitian_sim.runtime.lint import find_nearest
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
 
 #: A scenario is written by people; a larger file is a mistake.
@@ -91,7 +91,7 @@ def _neighbours(path: Path) -> str:
         names = sorted(other.name for other in path.parent.iterdir() if other.suffix in {".yaml", ".yml"})
     except OSError:
         return f" (nor the folder {path.parent})"
-    near = nearest(path.name, names)
+    near = find_nearest(path.name, names)
     return f"; did you mean {path.with_name(near)}?" if near else ""
 
 

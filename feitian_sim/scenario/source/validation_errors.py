@@ -16,7 +16,7 @@ from pydantic_core import ErrorDetails
 
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.settings.value_errors import describe, format_value_error
-from feitian_sim.runtime.lint import KeyPath, dotted, nearest, shortened
+from feitian_sim.runtime.lint import KeyPath, find_nearest, format_key_path, format_names
 from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate
 from feitian_sim.scenario.source.yaml_nodes import Source
@@ -70,7 +70,7 @@ def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place
 
 
 def _intended(key: str, names: Sequence[str]) -> str | None:
-    return new_name(key, names) or nearest(key, names)
+    return new_name(key, names) or find_nearest(key, names)
 
 
 def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
@@ -87,11 +87,11 @@ def _names(parents: Iterable[Branch]) -> list[str]:
 
 def _problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
     kind, path = error["type"], place.path
-    name = dotted(path)
+    name = format_key_path(path)
     if kind == "extra_forbidden":
         return Problem(source.key(path), _unknown_key(place), name)
     if kind == "missing":
-        return Problem(source.key(path), _missing(place), dotted((*path, *place.rest)))
+        return Problem(source.key(path), _missing(place), format_key_path((*path, *place.rest)))
     if kind == "union_tag_invalid":
         tagged = isinstance(error["input"], dict)
         where = source.value((*path, "kind")) if tagged else source.value(path)
@@ -109,11 +109,11 @@ def _problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
 def _unknown_key(place: Place) -> str:
     key = str(place.path[-1])
     names = _names(place.parents)
-    parent = dotted(place.path[:-1])
+    parent = format_key_path(place.path[:-1])
     if place.path[0] == "faults" and isinstance(place.path[-2], int) and key in _ENDING_KEYS:
         own = [name for name in _ENDING_KEYS if name in names]
         hint = f"did you mean {own[0]!r}?" if own else "this kind of fault has no duration"
-        return f"unknown key {key!r} in {parent}; {hint} (allowed: {shortened(sorted(names))})"
+        return f"unknown key {key!r} in {parent}; {hint} (allowed: {format_names(sorted(names))})"
     if any(branch.tag == key for branch in place.parents):
         # `feitian explain` lists the keys of each kind under its name.
         return f"unknown key {key!r} in {parent}; it is a kind: write `kind: {key}`, and its keys beside that"
@@ -136,7 +136,7 @@ def _home(key: str, parents: Iterable[Branch]) -> str | None:
 def _missing(place: Place) -> str:
     key = str((place.rest or place.path)[-1])
     meaning = _meaning(place, key)
-    parent = dotted(place.path)
+    parent = format_key_path(place.path)
     return f"{key!r} is missing{f' in {parent}' if parent else ''}{f': {meaning}' if meaning else ''}"
 
 
@@ -158,7 +158,7 @@ def _unknown_kind(name: str, place: Place, found: str) -> str:
 
 
 def _no_kind(name: str, place: Place, found: Any) -> str:
-    kinds = shortened(_kinds(place))
+    kinds = format_names(_kinds(place))
     if isinstance(found, dict):
         example = (
             "; a range is {kind: uniform, low: ..., high: ...}" if {"uniform", "weibull"} <= {*_kinds(place)} else ""
@@ -173,13 +173,13 @@ def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
         # The place of a mapping's key has the type of its value, so the allowed keys come from the error.
         allowed = _literals(place) or re.findall(r"'([^']*)'", str(error.get("ctx", {}).get("expected", "")))
         hint = rename_or_suggestion(str(error["input"]), allowed)
-        keys = f"; or a mapping with {shortened(names)}" if (names := _names(place.allowed)) else ""
+        keys = f"; or a mapping with {format_names(names)}" if (names := _names(place.allowed)) else ""
         return f"{describe(error['input'])} is not allowed here{hint}{keys}"
     if kind.startswith("date_"):
         number = "a number or " if any(branch.annotation is float for branch in place.allowed) else ""
         return f"must be {number}a date that exists, such as 2024-01-31; found {describe(error['input'])}"
     if kind == "model_type" and (names := _names(place.allowed)):
-        return f"{format_value_error(error, written)} (keys: {shortened(names)})"
+        return f"{format_value_error(error, written)} (keys: {format_names(names)})"
     if kind == "string_pattern_mismatch" and (meaning := _meaning(place, str(place.path[-1]))):
         return f"{describe(error['input'])} does not fit: {meaning}"
     return format_value_error(error, written)
@@ -195,9 +195,15 @@ def odd_values(source: Source, value: Any, data: Any, path: KeyPath = ()) -> Ite
     ``value`` is the model (or a part of it) that was built from ``data``.
     """
     if isinstance(data, bool) and isinstance(value, (int, float)) and not isinstance(value, bool):
-        yield Problem(source.value(path), f"{dotted(path)}: must be a number; found {describe(data)}", dotted(path))
+        yield Problem(
+            source.value(path),
+            f"{format_key_path(path)}: must be a number; found {describe(data)}",
+            format_key_path(path),
+        )
     if isinstance(data, float) and not isfinite(data):
-        yield Problem(source.value(path), f"{dotted(path)}: must be a finite number; found {data}", dotted(path))
+        yield Problem(
+            source.value(path), f"{format_key_path(path)}: must be a finite number; found {data}", format_key_path(path)
+        )
     if isinstance(data, dict):
         for key, item in data.items():
             inside = value.get(key) if isinstance(value, dict) else getattr(value, key, None)

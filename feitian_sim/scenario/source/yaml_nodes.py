@@ -13,7 +13,7 @@ from typing import Any
 from ruamel.yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from feitian_sim.kernel.problem import Position, Problem
-from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, format_key_path
 
 #: Values after aliases are expanded.
 MAX_VALUES = 100_000
@@ -186,7 +186,7 @@ class Walk:
             raise rejected(position, f"more than {MAX_VALUES} values, aliases (*name) expanded")
 
     def _note(self, position: Position, message: str, path: KeyPath) -> None:
-        self.problems.append(Problem(position, message, dotted(path)))
+        self.problems.append(Problem(position, message, format_key_path(path)))
 
 
 def _typed(tag: str, text: str) -> Any:

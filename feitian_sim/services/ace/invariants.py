@@ -356,7 +356,7 @@ class PagesAreServedAgain(AnsweredAgain):
             del self._open[fact.request, 0]
         else:
             outcome = "unknown" if fact.error else "ok"
-            self._returned(now_ns, SimpleNamespace(client=fact.request, number=0, outcome=outcome, result=fact.error))
+            self._on_returned(now_ns, SimpleNamespace(client=fact.request, number=0, outcome=outcome, result=fact.error))
 
 
 class ApplicationsConverge(TransitionsEnd):

@@ -157,7 +157,7 @@ class ApplicationServer:
             sim.emit(PageFinished(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
         self._threads.change(-1)
-        self._admission.done(started_ns, visit.page)
+        self._admission.finish(started_ns, visit.page)
         if self._is_closed and not self._admission.busy:
             self._over()
 

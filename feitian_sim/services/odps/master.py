@@ -16,7 +16,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.runtime.admission import admitted
+from feitian_sim.runtime.admission import make_admission
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.pending_calls import PendingCalls
@@ -87,7 +87,7 @@ class OdpsMaster(ElectedServer[Term]):
         self._pending_calls.add(call)
         handler(term, call)
 
-    def ended(self, term: Term) -> None:
+    def on_term_ended(self, term: Term) -> None:
         """Close the log and fail the pending calls at the end of a term."""
         term.warehouse.log.close()
         self._pending_calls.fail_all("not the elected master of ODPS any more")
@@ -106,7 +106,7 @@ class OdpsMaster(ElectedServer[Term]):
         if not call.answered:
             self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Start a leadership term: load the records from the log, then serve requests."""
         self.process.owner.process(self._start(self.epoch))
 
@@ -119,7 +119,9 @@ class OdpsMaster(ElectedServer[Term]):
         config, contents = parts.queries.config, parts.queries.contents
         warehouse = Warehouse(sim, process.owner, log, pangu, config, contents)
         queries = Queries(sim, warehouse, parts.fuxi(process), parts.queries)
-        admit = admitted(process.endpoint, config.admission, _reject, "odps_master")(lambda call: self._run(term, call))
+        admit = make_admission(process.endpoint, config.admission, _reject, "odps_master")(
+            lambda call: self._run(term, call)
+        )
         self.term = term = Term(epoch, warehouse, queries, Statements(sim, warehouse, queries, parts.queries), admit)
         self.announce()
 

@@ -10,7 +10,7 @@ from feitian_sim.kernel.measures.incident import Period
 from feitian_sim.kernel.measures.metric import AtLeast, Durations, Measured, Metric, Tables
 from feitian_sim.kernel.measures.request_latency import per_active_s
 from feitian_sim.runtime.leaderless import Leadership
-from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.runtime.load_requests import LoadRequests, measure_requests
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE
 
@@ -37,11 +37,11 @@ def load_requests(tables: Tables) -> LoadRequests | None:
     return None if statements is None else statements.mark_rejections()
 
 
-_measured = partial(measured, load_requests)
+_measured = partial(measure_requests, load_requests)
 
 
 def _latency(statements: LoadRequests) -> Durations | None:
-    return statements.latency(statements.succeeded() | ~statements.answered)
+    return statements.latency(statements.mask_successes() | ~statements.answered)
 
 
 def _failed(tables: Tables) -> Measured:
@@ -111,7 +111,8 @@ METRICS: tuple[Metric, ...] = (
         "(odps.statement); without those that only create a table.",
         _measured(
             lambda statements: (
-                3600 * per_active_s(statements.tables, _STATEMENT, float(np.sum(statements.succeeded())), load_requests)
+                3600
+                * per_active_s(statements.tables, _STATEMENT, float(np.sum(statements.mask_successes())), load_requests)
             )
         ),
         label="ODPS statement rate",

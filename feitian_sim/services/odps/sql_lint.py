@@ -10,7 +10,7 @@ from itertools import groupby
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.settings.data_files import open_text
-from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
+from feitian_sim.runtime.lint import KeyPath, LintContext, format_key_path
 from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
@@ -57,7 +57,7 @@ class _Source:
         if self.in_sql_file and error.line:
             column = error.column + (position.column - 1 if error.line == 1 else 0)
             position, detail = replace(position, line=position.line + error.line - 1, column=column), error.message
-        key = dotted(self.key)
+        key = format_key_path(self.key)
         return Problem(position, f"{key}: statement {self.name} will fail: {error.code}: {detail}", key)
 
 
@@ -110,7 +110,7 @@ def _lint_loads(
             if failure is not None:
                 failed.append((source, failure))
             elif isinstance(result, SetFlag):
-                key = dotted(source.key)
+                key = format_key_path(source.key)
                 advice = "".join(f"; set odps.{own}" for own, flags in _FLAGS.items() if result.name.lower() in flags)
                 yield Problem(source.position, f"{key}: SET {result.name} has no effect in the simulation{advice}", key)
         if ordered or len(tables) == known:

@@ -115,12 +115,12 @@ class LinearizableObjects(Linearizable):
     }
     listings = ("list", "browse")
 
-    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def parse_request(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return an operation's history key and argument. Each object has its own key and is checked separately."""
         argument: Any = fact.key if op in ("get", "delete") else (fact.key, *fact.argument.split(">"))
         return f"{fact.load}/{fact.key}", argument
 
-    def answered(self, op: str, text: str) -> Any:
+    def parse_result(self, op: str, text: str) -> Any:
         """Parse a recorded result: a rejection if it starts with ``!``, None if empty, otherwise the value."""
         return Rejection(text[1:]) if text.startswith("!") else text or None
 

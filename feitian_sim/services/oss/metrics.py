@@ -12,7 +12,7 @@ import numpy as np
 from feitian_sim.kernel.measures.columns import among
 from feitian_sim.kernel.measures.metric import Durations, Measured, Metric, Tables, ratio, rows
 from feitian_sim.kernel.measures.request_latency import find_loads, per_active_s
-from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.runtime.load_requests import LoadRequests, measure_requests
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
@@ -44,7 +44,7 @@ def load_requests(tables: Tables) -> LoadRequests | None:
     return None if requests is None else requests.mark_rejections(_ANSWERS)
 
 
-_measured = partial(measured, load_requests)
+_measured = partial(measure_requests, load_requests)
 
 
 def _regular(requests: LoadRequests) -> int:
@@ -59,16 +59,18 @@ def _moved_per_s(op: str, requests: LoadRequests) -> float:
 
 
 def _of_op(op: str, requests: LoadRequests) -> Durations | None:
-    return requests.latency(requests.with_op(op) & (requests.succeeded() | ~requests.answered))
+    return requests.latency(requests.with_op(op) & (requests.mask_successes() | ~requests.answered))
 
 
 def _of_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | None:
     of_op = requests.with_op(op)
     served = (
-        of_op & requests.succeeded() & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
+        of_op
+        & requests.mask_successes()
+        & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
     )
     of_loads = among(requests.load, dict.fromkeys(requests.load[served]))
-    return requests.latency(served | (of_op & of_loads & (requests.failed | requests.overdue())))
+    return requests.latency(served | (of_op & of_loads & (requests.failed | requests.mask_overdue())))
 
 
 def _last_space(tables: Tables) -> Measured:

@@ -13,7 +13,7 @@ from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.runtime.admission import admitted
+from feitian_sim.runtime.admission import make_admission
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.buckets import Buckets
@@ -84,7 +84,7 @@ class OssServer:
         sim, owner, config = self._sim, self.process.owner, self._config
         name = f"{self._number}.{self._incarnation}"
         endpoint = self.process.endpoint
-        self._admit = admitted(endpoint, config.admission, _reject, "oss_server")(self._serve)
+        self._admit = make_admission(endpoint, config.admission, _reject, "oss_server")(self._serve)
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
         index = Index(sim, owner, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)

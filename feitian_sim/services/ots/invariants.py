@@ -87,14 +87,14 @@ class LinearizableRows(Linearizable):
     }
     listings = ("fetch", "sweep")
 
-    def located(self, load: str, name: str) -> tuple[str, Any]:
+    def locate(self, load: str, name: str) -> tuple[str, Any]:
         """Return a row's history key and its name in the model. Rows that are scanned together share one key."""
         group, _, row = name.partition("/")
         return f"{load}/{group}", row
 
-    def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+    def parse_request(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return an operation's history key and argument."""
-        key, row = self.located(fact.load, fact.key)
+        key, row = self.locate(fact.load, fact.key)
         match op:
             case "scan":
                 argument: Any = None
@@ -104,7 +104,7 @@ class LinearizableRows(Linearizable):
                 argument = (row, *fact.argument.split(">"))
         return key, argument
 
-    def answered(self, op: str, text: str) -> Any:
+    def parse_result(self, op: str, text: str) -> Any:
         """Parse an operation's recorded result text into the value that the model returns."""
         if text.startswith("!"):
             return Rejection(text[1:])

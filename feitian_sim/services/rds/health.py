@@ -74,5 +74,5 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
                 code="member-behind",
             )
             if member.is_replica:
-                is_listed = member.address in cell.context.cell(NuwaCell).listed(replicas_of(database.name))
+                is_listed = member.address in cell.context.cell(NuwaCell).list_addresses(replicas_of(database.name))
                 yield Condition(subject, "is not offered to clients", is_listed, machines, code="server-excluded")

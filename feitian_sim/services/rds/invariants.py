@@ -462,10 +462,10 @@ class DatabasesAreServedAgain(AnsweredAgain):
         self._pinned = pinned
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         # An open only reports the initial balances: no database serves it.
         if fact.op != "open":
-            super()._invoked(now_ns, fact)
+            super()._on_invoked(now_ns, fact)
 
     def _is_excused(self, requested: protocols.Invoked) -> bool:
         is_needed = self._pinned.prevent_request(requested.key, reads_replica=requested.op == "read-replica")

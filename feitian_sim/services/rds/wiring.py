@@ -72,7 +72,7 @@ class RdsCell:
         if primary is None:
             return False
         followers = [name for name, _ in database.members if name != primary.name]
-        are_listed = len(self._nuwa.listed(replicas_of(database.name))) >= database.replicas
+        are_listed = len(self._nuwa.list_addresses(replicas_of(database.name))) >= database.replicas
         return are_listed and all(map(primary.replicates_to, followers))
 
     def primary_machine(self) -> str | None:

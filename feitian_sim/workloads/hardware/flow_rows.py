@@ -34,9 +34,9 @@ def read_flows(path: Path, machine_count: int) -> list[FlowRow]:
     flows: list[FlowRow] = []
     bad: list[str] = []
     seen: dict[int, int] = {}
-    for line, record in _records(path):
+    for line, record in _read_records(path):
         try:
-            flow = _flow(record, machine_count)
+            flow = _parse_flow(record, machine_count)
             if flow.id in seen:
                 raise ValueError(f"id {flow.id} was used in line {seen[flow.id]} already: each flow needs its own")
             seen[flow.id] = line
@@ -51,7 +51,7 @@ def read_flows(path: Path, machine_count: int) -> list[FlowRow]:
     return flows
 
 
-def _records(path: Path) -> Iterator[tuple[int, dict[str, str | None]]]:
+def _read_records(path: Path) -> Iterator[tuple[int, dict[str, str | None]]]:
     with closing(read_csv_rows(path)) as records:
         _, header = next(records, (1, list[str]()))
         check_columns(path, 1, header, COLUMNS)
@@ -60,13 +60,13 @@ def _records(path: Path) -> Iterator[tuple[int, dict[str, str | None]]]:
             yield line, dict(zip(header, padded, strict=False))
 
 
-def _flow(record: dict[str, str | None], machine_count: int) -> FlowRow:
+def _parse_flow(record: dict[str, str | None], machine_count: int) -> FlowRow:
     flow = FlowRow(
-        id=_whole(record, "id", 0),
+        id=_parse_integer(record, "id", 0),
         start_ns=start_ns(record["start_s"] or ""),
-        src=_machine(record, "src", machine_count),
-        dst=_machine(record, "dst", machine_count),
-        size_bytes=_whole(record, "bytes", 1),
+        src=_parse_machine(record, "src", machine_count),
+        dst=_parse_machine(record, "dst", machine_count),
+        size_bytes=_parse_integer(record, "bytes", 1),
     )
     if flow.src == flow.dst:
         raise ValueError(f"src and dst are both {flow.src}: a flow goes from one machine to another")
@@ -86,14 +86,14 @@ def start_ns(text: str) -> int:
     return int(value)
 
 
-def _machine(record: dict[str, str | None], column: str, machine_count: int) -> int:
-    number = _whole(record, column, 0)
+def _parse_machine(record: dict[str, str | None], column: str, machine_count: int) -> int:
+    number = _parse_integer(record, column, 0)
     if number >= machine_count:
         raise ValueError(f"{column} is {number}: the cluster has machines 0 to {machine_count - 1}")
     return number
 
 
-def _whole(record: dict[str, str | None], column: str, minimum: int) -> int:
+def _parse_integer(record: dict[str, str | None], column: str, minimum: int) -> int:
     text = (record[column] or "").strip()
     if not text.isdecimal() or int(text) < minimum:
         raise ValueError(f"{column} is {record[column]!r}: a whole number from {minimum} on is needed")

@@ -64,7 +64,7 @@ class FlowReplay:
         unfinished = self._sim.unfinished
         number = unfinished.start(start_ns, FlowFinished.kind, "flow", self.name)
 
-        def done(_: Flow) -> None:
+        def on_finished(_: Flow) -> None:
             self.finished += 1
             unfinished.end(number)
             self._sim.emit(FlowFinished(row.id, src.name, dst.name, row.size_bytes, start_ns, self._sim.now))
@@ -78,4 +78,4 @@ class FlowReplay:
             self._sim.emit(RequestEnded(self.name, start_ns, ok=False, error=reason))
             self._completion.check()
 
-        self._network.transfer(src, dst, row.size_bytes, owner=self._owner, on_done=done, on_fail=fail)
+        self._network.transfer(src, dst, row.size_bytes, owner=self._owner, on_done=on_finished, on_fail=fail)

@@ -34,7 +34,7 @@ class RequestQueue:
         self._machine = context.datacenter.machine(self.config.machine or context.datacenter.machines[0].name)
         self._completion = Completion(context, self.name, self._is_over, lambda: not self._open)
         self._sim.final_probes.append(self._emit_open)
-        self._sim.facts.subscribe(MachineCrashed, self._note_crash)
+        self._sim.facts.subscribe(MachineCrashed, self._on_crash)
         self._owner = context.sim.owner(f"load.{self.name}")
         self._service = context.stream(self.name, "arrivals", "service")
         self._arrivals = Arrivals(
@@ -66,9 +66,9 @@ class RequestQueue:
             return
         time_ns = self._arrivals.next_ns(self.config.stop)
         if time_ns is not None:
-            self._sim.call_at(time_ns, self._arrive)
+            self._sim.call_at(time_ns, self._on_arrival)
 
-    def _arrive(self) -> None:
+    def _on_arrival(self) -> None:
         self.arrived += 1
         self._open[self.arrived] = self._sim.now
         service_ns = self.config.service.sample(self._service)
@@ -78,12 +78,12 @@ class RequestQueue:
             started_ns[0] = self._sim.now
             return service_ns
 
-        self._machine.cpu.submit(start, self._owner, self._served, self.arrived, started_ns)
+        self._machine.cpu.submit(start, self._owner, self._on_served, self.arrived, started_ns)
         if not self._machine.up:
             self._emit_lost()
         self._schedule()
 
-    def _note_crash(self, _time_ns: int, crash: MachineCrashed) -> None:
+    def _on_crash(self, _time_ns: int, crash: MachineCrashed) -> None:
         if crash.machine == self._machine.name:
             self._emit_lost()
 
@@ -94,7 +94,7 @@ class RequestQueue:
                 self._sim.emit(RequestEnded(self.name, self._open[number], ok=False, error="the machine is down"))
         self._last_lost = self.arrived
 
-    def _served(self, number: int, started_ns: list[int]) -> None:
+    def _on_served(self, number: int, started_ns: list[int]) -> None:
         self.served += 1
         arrived_ns = self._open.pop(number)
         waited_ns, service_ns = started_ns[0] - arrived_ns, self._sim.now - started_ns[0]

@@ -35,7 +35,7 @@ class InvalidRequestsAreRejected(Invariant):
     claim = "an invalid request is rejected with its error code, whatever fails"
 
     @on("invalid_requests.answered")
-    def _answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
+    def _on_answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
         self.evaluated += 1
         expected = fact.expected.split()
         if fact.code not in expected:
@@ -57,11 +57,11 @@ class RejectionsLeaveNothing(Invariant):
         self._requests: dict[str, list[str]] = {}
 
     @on("invalid_requests.answered")
-    def _answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
+    def _on_answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
         self._requests.setdefault(fact.load, []).append(fact.request)
 
     @on("invalid_requests.fixture_read")
-    def _read(self, now_ns: int, fact: invalid_requests_facts.FixtureRead) -> None:
+    def _on_fixture_read(self, now_ns: int, fact: invalid_requests_facts.FixtureRead) -> None:
         self.evaluated += 1
         if fact.found != fact.made:
             requests = "; ".join(self._requests.get(fact.load, ()))
@@ -121,13 +121,13 @@ class RejectionsArrive(EndsInTime):
         return super()._is_excused(key) or self.excuse("local-disk-lost", is_needed)
 
     @on("invalid_requests.tried")
-    def _tried(self, now_ns: int, fact: invalid_requests_facts.StepTried) -> None:
+    def _on_step_tried(self, now_ns: int, fact: invalid_requests_facts.StepTried) -> None:
         self._last_steps[fact.load] = fact
         started_ns, _ = self._open.get(fact.load, (now_ns, ""))
         self._open[fact.load] = started_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
 
     @on("invalid_requests.decided")
-    def _decided(self, now_ns: int, fact: invalid_requests_facts.StepDecided) -> None:
+    def _on_step_decided(self, now_ns: int, fact: invalid_requests_facts.StepDecided) -> None:
         self.evaluated += 1
         del self._open[fact.load]
 
@@ -141,12 +141,12 @@ class VacatingEnds(EndsInTime):
     claim = "with a healthy core, a host, an agent of databases or a router is drained when the operator requests it"
 
     @on("workloads.vacating_started")
-    def _on_started(self, now_ns: int, fact: _VacatingStarted) -> None:
+    def _on_vacating_started(self, now_ns: int, fact: _VacatingStarted) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the request to drain {fact.role} on {fact.machine}"
 
     @on("workloads.vacating_ended")
-    def _ended(self, now_ns: int, fact: _VacatingEnded) -> None:
+    def _on_vacating_ended(self, now_ns: int, fact: _VacatingEnded) -> None:
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
 
 

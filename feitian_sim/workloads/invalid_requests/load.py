@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, Steps
 from feitian_sim.runtime.service_error import ServiceError
-from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.runtime.subsystem import resolve_reference
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.invalid_requests.config import InvalidRequestsLoad
@@ -33,7 +33,7 @@ class InvalidRequests:
         assert tenant is not None, "the configuration accepts only services that declare one"
         self._sim = context.sim
         self._completion = Completion(context, self.name, lambda: self.finished)
-        self._tenant: Tenant = resolved(tenant)(context, self.name)
+        self._tenant: Tenant = resolve_reference(tenant)(context, self.name)
         self._choices, self._pauses = (context.stream(self.name, "tenant", purpose) for purpose in ("choice", "think"))
 
     def start(self) -> None:
@@ -46,12 +46,14 @@ class InvalidRequests:
 
     def _run(self) -> Steps:
         tenant = self._tenant
-        made = yield from self._decided("make the fixture", tenant.make, lambda _: False)
+        made = yield from self._retry_until_decided("make the fixture", tenant.make, lambda _: False)
         left = list(tenant.requests())
         for _ in range(min(len(left), self.config.requests or len(left))):
             yield self._sim.timeout(self.config.think.sample(self._pauses))
             yield from self._send(left.pop(self._choices.integer(len(left))))
-        found = yield from self._decided("read the fixture", tenant.read, lambda code: code not in tenant.undecided)
+        found = yield from self._retry_until_decided(
+            "read the fixture", tenant.read, lambda code: code not in tenant.undecided
+        )
         self._sim.trace(FixtureRead, self.name, made, str(found))
         yield from tenant.remove()
         self.finished = True
@@ -61,12 +63,14 @@ class InvalidRequests:
         def decides(code: str) -> bool:
             return code in request.expected.split() or code not in (*self._tenant.undecided, *request.undecided)
 
-        answer = yield from self._decided(request.name, request.send, decides, reads_replica=request.reads_replica)
+        answer = yield from self._retry_until_decided(
+            request.name, request.send, decides, reads_replica=request.reads_replica
+        )
         code, text = (answer.code, answer.text) if isinstance(answer, ServiceError) else ("", "")
         if code != OVERTAKEN:
             self._sim.trace(InvalidRequestAnswered, self.name, request.name, request.expected, code, text)
 
-    def _decided(
+    def _retry_until_decided(
         self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool], *, reads_replica: bool = False
     ) -> Generator[Any, Any, Any]:
         """Retry a step until it succeeds or fails with a conclusive code; returns its result or that error."""

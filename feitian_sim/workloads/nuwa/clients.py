@@ -63,12 +63,12 @@ class NuwaClients:
         )
         # Sessions exist from the start, as in a long-running service.
         for number in range(self._count):
-            self._clients.append(self._client(number))
+            self._clients.append(self._make_client(number))
         for client in self._clients:
             self._cell.preload_session(client)
         self._sim.final_probes += (self._emit_account, self._driver.emit_account)
 
-    def _client(self, number: int) -> NuwaClient:
+    def _make_client(self, number: int) -> NuwaClient:
         machine = self._machines[number % len(self._machines)]
         client = self._cell.client(
             self._owner,
@@ -78,12 +78,12 @@ class NuwaClients:
             first=number,
             is_of_workload=True,
         )
-        client.on_session_end.append(partial(self._again, number))
+        client.on_session_end.append(partial(self._replace_client, number))
         return client
 
-    def _again(self, number: int) -> None:
+    def _replace_client(self, number: int) -> None:
         """Replace a client whose session has ended with a new client and session."""
-        client = self._clients[number] = self._client(number)
+        client = self._clients[number] = self._make_client(number)
         client.open(noop)
 
     def start(self) -> None:
@@ -101,9 +101,11 @@ class NuwaClients:
         client, choice = self._clients[number], self._choices[number]
         draw = choice.uniform()
         op = next(op for op, bound in zip(self._ops, self._bounds, strict=True) if draw < bound)
-        ended = self._driver.entered(Operation.kind, op, ended)
+        ended = self._driver.track_unfinished(Operation.kind, op, ended)
         if op == "create":
-            client.create(f"{self._directory}n-", self._value, partial(self._made_one, client, ended), sequential=True)
+            client.create(
+                f"{self._directory}n-", self._value, partial(self._on_create_answer, client, ended), sequential=True
+            )
             return
         path = self._paths[int(choice.uniform() * len(self._paths))]
         if op == "put":
@@ -111,7 +113,7 @@ class NuwaClients:
         else:
             client.read("get", path, partial(_read, ended), fresh=op == "linearizable_read")
 
-    def _made_one(self, client: NuwaClient, ended: Ended, answer: Answer) -> None:
+    def _on_create_answer(self, client: NuwaClient, ended: Ended, answer: Answer) -> None:
         if answer.ok and self.config.delete_created:
             client.delete(answer.value, noop)
         elif answer.ok:

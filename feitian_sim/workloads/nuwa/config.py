@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.kernel import Duration, Size, written
 from feitian_sim.kernel.settings.marks import Acts
 from feitian_sim.kernel.settings.merge import OneValue
-from feitian_sim.workloads.history_config import HistoryLoad, unscripted
+from feitian_sim.workloads.history_config import HistoryLoad, find_script_problems
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import PacedLoad
@@ -24,7 +24,7 @@ class NuwaRatios(OperationMix, OneValue):
     create: float = weight("new files with sequential names")
 
     @model_validator(mode="after")
-    def _something(self) -> NuwaRatios:
+    def _check_weights(self) -> NuwaRatios:
         if self.get + self.linearizable_read + self.put + self.create <= 0:
             raise ValueError("one of get, linearizable_read, put and create needs a weight above 0")
         return self
@@ -60,7 +60,7 @@ class NuwaLoad(PacedLoad):
     session: Duration | None = Field(default=None, gt=0, description="Session timeout. Default: nuwa.session.")
 
     @model_validator(mode="after")
-    def _deletes_need_creates(self) -> NuwaLoad:
+    def _check_deletes(self) -> NuwaLoad:
         if self.delete_created and not self.ratios.create:
             raise ValueError("delete_created needs ratios.create above 0")
         return self
@@ -101,4 +101,4 @@ class NuwaHistoryLoad(HistoryLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return unscripted(self.script or (), self.clients, tuple(NuwaHistoryRatios.model_fields))
+        return find_script_problems(self.script or (), self.clients, tuple(NuwaHistoryRatios.model_fields))

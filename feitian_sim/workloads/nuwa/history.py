@@ -59,12 +59,12 @@ class NuwaHistory:
         self._seen: list[dict[str, int]] = [{} for _ in range(self.config.clients)]
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
         for number in range(self.config.clients):
-            self._clients.append(self._client(number))
+            self._clients.append(self._make_client(number))
         if not self.config.opens_late:
             for client in self._clients:
                 self._cell.preload_session(client)
 
-    def _client(self, number: int) -> NuwaClient:
+    def _make_client(self, number: int) -> NuwaClient:
         machine = self._machines[number % len(self._machines)]
         # Each session has a name of its own: what one session saw says nothing about the next.
         self._made[number] += 1
@@ -79,11 +79,11 @@ class NuwaHistory:
             is_of_workload=True,
             is_metered=False,
         )
-        client.on_session_end.append(partial(self._again, number))
+        client.on_session_end.append(partial(self._replace_client, number))
         return client
 
-    def _again(self, number: int) -> None:
-        client = self._clients[number] = self._client(number)
+    def _replace_client(self, number: int) -> None:
+        client = self._clients[number] = self._make_client(number)
         client.open(noop)
 
     def start(self) -> None:
@@ -127,7 +127,7 @@ class NuwaHistory:
             self._owner.call_later(nuwa.ping_ns, self.do, client, wish, ended)
             return
         path = self._directory + wish.key
-        answered = partial(self._answered, client, wish, ended)
+        answered = partial(self._on_answer, client, wish, ended)
         match wish.op:
             case "put":
                 nuwa.put(path, wish.argument.encode(), answered)
@@ -145,7 +145,7 @@ class NuwaHistory:
                 self._change(nuwa, wish.argument, answered)
             case "browse":
                 kind, _, name = wish.argument.partition(":")
-                nuwa.read(cast(ReadKind, kind), self._directory + name, answered, watch=_reported)
+                nuwa.read(cast(ReadKind, kind), self._directory + name, answered, watch=_ignore_notice)
             case "subscribe":
                 Subscription(nuwa, self._directory, lambda *_: None)
                 # This read ends the operation, and shows that the session is served.
@@ -158,7 +158,7 @@ class NuwaHistory:
             case "stat":
                 nuwa.read("stat", path, answered, fresh=True)
             case _:
-                reported = _reported if wish.op == "watch" else None
+                reported = _ignore_notice if wish.op == "watch" else None
                 nuwa.read("get", path, answered, fresh=wish.op == "linearizable_read", watch=reported)
 
     def _change(self, nuwa: NuwaClient, argument: str, answered: Done) -> None:
@@ -173,9 +173,9 @@ class NuwaHistory:
                 changes.append(Put(path, value, version) if verb.startswith("put") else Delete(path, version))
         nuwa.multi(tuple(changes), answered)
 
-    def _answered(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
+    def _on_answer(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
         if answer.ok:
-            ended("ok", self._result(client, wish, answer.value))
+            ended("ok", self._record_result(client, wish, answer.value))
         elif answer.error in _ANSWERS:
             ended("ok", f"!{answer.error}")
         elif wish.op in ("linearizable_read", "get", "stat", "watch", "browse", "subscribe"):
@@ -183,7 +183,7 @@ class NuwaHistory:
         else:
             ended("unknown", answer.error)
 
-    def _result(self, client: int, wish: PlannedOperation, value: Any) -> str:
+    def _record_result(self, client: int, wish: PlannedOperation, value: Any) -> str:
         match wish.op:
             case "put" | "cas":
                 self._seen[client][wish.key] = value
@@ -196,5 +196,5 @@ class NuwaHistory:
         return ""
 
 
-def _reported(_: object) -> None:
+def _ignore_notice(_: object) -> None:
     """Ignore a watch notification; the client library has already recorded it."""

@@ -37,7 +37,7 @@ class NuwaTenant(Tenant):
         """See :class:`Tenant`."""
         then()
 
-    def _session(self) -> Generator[Any, Any, NuwaClient]:
+    def _ensure_session(self) -> Generator[Any, Any, NuwaClient]:
         """Return a Nuwa client with a live session, creating a new one if the last session has ended."""
         if self._client is None or self._client.is_over:
             name, opened = self.new_name(), self.sim.event()
@@ -49,7 +49,7 @@ class NuwaTenant(Tenant):
         return self._client
 
     def _request(self, operation: str, *args: Any, **options: Any) -> Steps:
-        client = yield from self._session()
+        client = yield from self._ensure_session()
         answer: Answer = yield client.wait(getattr(client, operation), *args, **options)
         if not answer.ok:
             raise ServiceError(answer.error, answer.text)
@@ -69,7 +69,7 @@ class NuwaTenant(Tenant):
 
     def remove(self) -> Steps:
         """Close the session."""
-        (yield from self._session()).close()
+        (yield from self._ensure_session()).close()
 
     def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
@@ -82,7 +82,7 @@ class NuwaTenant(Tenant):
             wrong("create a file in a missing directory", "no-parent", request, "create", f"{missing}/file", _WRONG),
             wrong("create a file below a file", "no-parent", request, "create", f"{file}/file", _WRONG),
             wrong("create a directory with a value", "is-directory", request, "create", f"{missing}/", _WRONG),
-            wrong("create a file below an ephemeral file", "ephemeral-parent", self._below_ephemeral),
+            wrong("create a file below an ephemeral file", "ephemeral-parent", self._create_below_ephemeral),
             wrong("write to a directory", "is-directory", request, "put", directory, _WRONG),
             wrong("write to a missing file", "no-node", request, "put", missing, _WRONG),
             wrong("delete a directory with a file", "not-empty", request, "delete", directory),
@@ -95,9 +95,9 @@ class NuwaTenant(Tenant):
             if limit <= _MAX_BYTES:
                 yield wrong(f"write more than {what} may have", "too-large", request, "put", file, bytes(limit + 1))
 
-    def _below_ephemeral(self) -> Steps:
+    def _create_below_ephemeral(self) -> Steps:
         """Try to create a file below an ephemeral file, using one session so that the parent still exists."""
-        client = yield from self._session()
+        client = yield from self._ensure_session()
         path = f"/{self.new_name()}"
         for created in (path, f"{path}/file"):
             answer: Answer = yield client.wait(client.create, created, _WRONG, ephemeral=True)

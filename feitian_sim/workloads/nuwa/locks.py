@@ -161,7 +161,7 @@ class LockClient:
 
     def _start_session(self) -> None:
         self._client = self._client_of()
-        self._client.on_session_end.append(self._session_ended)
+        self._client.on_session_end.append(self._on_session_ended)
 
     def _pause_later(self) -> None:
         config = self._load.config
@@ -185,15 +185,15 @@ class LockClient:
         if not self._is_open:
             self._is_open = True
             self._pause_later()
-        self._want()
-        self._client.open(self._wish)
+        self._start_waiting()
+        self._client.open(self._request_lock)
 
-    def _session_ended(self) -> None:
+    def _on_session_ended(self) -> None:
         self._lock = None
         self._start_session()
         self.open()
 
-    def _want(self) -> None:
+    def _start_waiting(self) -> None:
         if self._wants_ns < 0:
             self._wants_ns = self._sim.now
 
@@ -210,7 +210,7 @@ class LockClient:
             what = "wait" if self._held_ns < 0 else "hold"
             self._sim.emit(Unfinished(LockHeld.kind, what, self._load.name, since_ns, 1))
 
-    def _wish(self) -> None:
+    def _request_lock(self) -> None:
         if self._lock is not None or not self._client.session:
             # The session ended during the pause between two locks. The new one makes its own request.
             return
@@ -218,13 +218,13 @@ class LockClient:
             self._wants_ns = -1
             self._load.completion.check()
             return
-        self._want()
+        self._start_waiting()
         self._number = int(self._locks.uniform() * self._load.config.locks)
         self._wished_ns = self._sim.now
         self._held_ns = -1
         directory = self._load.directory(self._number)
         self._sim.trace(LockRequested, directory, self._load.config.pause_every is not None)
-        self._lock = Lock(self._sim, self._owner, self._client, directory, self._held, self._lost)
+        self._lock = Lock(self._sim, self._owner, self._client, directory, self._on_acquired, self._on_lock_lost)
         self._lock.acquire()
         if self._give_up_after is not None:
             self._owner.call_later(self._give_up_after.sample(self._limits), self._give_up, self._lock)
@@ -236,7 +236,7 @@ class LockClient:
             lock.release()
             self._think()
 
-    def _held(self, token: int) -> None:
+    def _on_acquired(self, token: int) -> None:
         self._token = token
         self._held_ns = self._sim.now
         waited_ns = self._held_ns - self._wants_ns
@@ -283,7 +283,7 @@ class LockClient:
         lock.release()
         self._think()
 
-    def _lost(self) -> None:
+    def _on_lock_lost(self) -> None:
         if self._held_ns < 0:
             return
         self._emit("lost")
@@ -296,7 +296,7 @@ class LockClient:
 
     def _think(self) -> None:
         think = self._load.config.think
-        self._owner.call_later(0 if think is None else think.sample(self._pauses), self._wish)
+        self._owner.call_later(0 if think is None else think.sample(self._pauses), self._request_lock)
 
 
 def _ignore_error(_: CallError) -> None:

@@ -8,7 +8,7 @@ _HELD = "nuwa.lock_held"
 _TOUCHED = "nuwa.resource_touched"
 
 
-def _waited_s(tables: Tables) -> Measured:
+def _measure_waits(tables: Tables) -> Measured:
     return tables.durations(tables.settled("nuwa.lock_acquired").get("waited_s"), _HELD, "wait")
 
 
@@ -42,7 +42,7 @@ LOCK_METRICS: tuple[Metric, ...] = (
         "s",
         "Time from a client's request for a lock until it holds it, the time to open a session included "
         "(nuwa.lock_acquired). A client that still waits at the end of the run counts with the time until then.",
-        _waited_s,
+        _measure_waits,
         label="Nuwa lock wait",
         category="duration",
         better="lower",

@@ -97,7 +97,7 @@ class RpcServer:
 
     def _enter(self) -> None:
         if self._owner.alive and not self._leaving:
-            self.registration = self._load.registered(self._owner, self, self._enter)
+            self.registration = self._load.register(self._owner, self, self._enter)
 
     def leave(self, after_ns: int) -> None:
         """Deregister from service discovery, and stop the process after ``after_ns``."""
@@ -122,11 +122,11 @@ class RpcServer:
     def _start(self, call: IncomingCall) -> None:
         load = self._load
         assert load.config.service is not None, "a queue without a service time"
-        self._owner.call_later(load.config.service.sample(load.service_stream), self._done, call, load.sim.now)
+        self._owner.call_later(load.config.service.sample(load.service_stream), self._on_served, call, load.sim.now)
 
-    def _done(self, call: IncomingCall, started_ns: int) -> None:
+    def _on_served(self, call: IncomingCall, started_ns: int) -> None:
         self._answer(call)
-        self._thread.done(started_ns)
+        self._thread.finish(started_ns)
 
     def _drop(self, call: IncomingCall, reason: Reason) -> None:
         self._unanswered_bytes -= call.request.size_bytes
@@ -157,9 +157,9 @@ class RpcProcesses:
         self.service_stream = context.stream(self.name, "servers", "service")
         self._datacenter = context.datacenter
         config = self.config
-        self._server_places = self._places(config.servers, self._datacenter.machines)
+        self._server_places = self._place_processes(config.servers, self._datacenter.machines)
         caller_machines = self._datacenter.machines if config.clients_on is None else context.client_machines
-        self._caller_places = self._places(config.callers, caller_machines)
+        self._caller_places = self._place_processes(config.callers, caller_machines)
         self._servers: list[RpcServer] = []
         self.started = False
         self._requested = 0
@@ -175,8 +175,8 @@ class RpcProcesses:
         self._port = context.ports(_MAX_SERVERS)
         self._caller_port = context.ports(len(self._caller_places))
         for number, machine in enumerate(self._server_places):
-            self._servers.append(self._server(machine, number))
-        self._callers = [self._caller(machine, number) for number, machine in enumerate(self._caller_places)]
+            self._servers.append(self._make_server(machine, number))
+        self._callers = [self._make_caller(machine, number) for number, machine in enumerate(self._caller_places)]
         self._targets = [self._targets_of(number) for number in range(len(self._callers))]
         self._turns = [0] * len(self._callers)
         outstanding = config.outstanding
@@ -192,15 +192,15 @@ class RpcProcesses:
         )
         self.sim.final_probes += (self._emit_servers, self._driver.emit_account)
 
-    def _places(self, processes: Processes, default: tuple[Machine, ...]) -> list[Machine]:
+    def _place_processes(self, processes: Processes, default: tuple[Machine, ...]) -> list[Machine]:
         names = processes.machines
         machines = default if names is None else [self._datacenter.machine(name) for name in names]
         return [machine for machine in machines for _ in range(processes.per_machine)]
 
-    def _server(self, machine: Machine, number: int) -> RpcServer:
+    def _make_server(self, machine: Machine, number: int) -> RpcServer:
         return RpcServer(self, machine, self._port + number, f"server-{number}")
 
-    def _caller(self, machine: Machine, number: int) -> ServiceCaller:
+    def _make_caller(self, machine: Machine, number: int) -> ServiceCaller:
         owner = self.sim.owner(f"load.{self.name}.caller-{number}")
         credential = self.identities.user(f"{self.name}-{number}")
         endpoint = self.kuafu.endpoint(owner, machine, self._caller_port + number, credential)
@@ -214,7 +214,7 @@ class RpcProcesses:
             retry=self.kuafu.config.retry,
         )
 
-    def _drawn(self, number: int) -> list[int]:
+    def _draw_servers(self, number: int) -> list[int]:
         """Return a random set of distinct server numbers for a caller, excluding servers on its own machine."""
         here = self._caller_places[number]
         others = [server_number for server_number, machine in enumerate(self._server_places) if machine is not here]
@@ -232,7 +232,7 @@ class RpcProcesses:
     def _targets_of(self, number: int) -> Sequence[str]:
         if self.config.discovery is not None:
             return (f"nuwa://cell/{self.config.discovery.service}",)
-        return tuple(self._servers[server_number].address for server_number in self._drawn(number))
+        return tuple(self._servers[server_number].address for server_number in self._draw_servers(number))
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
@@ -270,7 +270,7 @@ class RpcProcesses:
             self.sim.emit(OperationDropped(self.name, worker, "call", "the caller's machine is down"))
             ended(False)
             return
-        ended = self._driver.entered(Called.kind, "measured" if config.measured else "background", ended)
+        ended = self._driver.track_unfinished(Called.kind, "measured" if config.measured else "background", ended)
         self._requested += 1
         is_large = config.large is not None and self._requested % config.large.every == 0
         requested = RpcRequest(config.large.size if is_large else config.request_size, self._requested)  # type: ignore[union-attr]
@@ -279,8 +279,8 @@ class RpcProcesses:
             target,
             requested,
             config.deadline,
-            partial(self._replied, target, requested.number, started_ns, ended),
-            partial(self._failed, target, requested.number, started_ns, ended),
+            partial(self._on_reply, target, requested.number, started_ns, ended),
+            partial(self._on_error, target, requested.number, started_ns, ended),
             repeatable=config.idempotent,
         )
 
@@ -297,12 +297,12 @@ class RpcProcesses:
             late_ns = self.sim.now - started_ns - self.config.deadline
             self.sim.emit(RpcEnded(self.name, number, error, answered, late_ns))
 
-    def _replied(self, target: str, number: int, started_ns: int, ended: Ended, reply: RpcReply) -> None:
+    def _on_reply(self, target: str, number: int, started_ns: int, ended: Ended, reply: RpcReply) -> None:
         self._emit_end(number, started_ns, "", reply.number)
         self.sim.emit(Called(self.name, target, started_ns, "", self.config.measured))
         ended(True)
 
-    def _failed(self, target: str, number: int, started_ns: int, ended: Ended, error: CallError) -> None:
+    def _on_error(self, target: str, number: int, started_ns: int, ended: Ended, error: CallError) -> None:
         self._emit_end(number, started_ns, error.kind, 0)
         self.sim.emit(Called(self.name, target, started_ns, error.kind, self.config.measured))
         ended(False)
@@ -327,7 +327,7 @@ class RpcProcesses:
             assert self.config.discovery is not None, "only who was found by name can be found no more"
             self.sim.emit(ServerStopped(self.config.discovery.service, server.address, serves))
 
-    def registered(self, owner: Owner, server: RpcServer, again: Callable[[], object]) -> Registration:
+    def register(self, owner: Owner, server: RpcServer, again: Callable[[], object]) -> Registration:
         """Open a session for a server process and register it; ``again()`` is called when the session is over."""
         assert self.config.discovery is not None, "a server registers only with service discovery"
         client = self._nuwa.client(owner, server.machine, f"{self.name}/{server.name}", is_of_workload=True)
@@ -346,7 +346,7 @@ class RpcProcesses:
         machines = self._datacenter.machines
         following = (machines[(old.machine.index + step) % len(machines)] for step in range(1, len(machines)))
         target = next((machine for machine in following if not machine.is_switched_off), old.machine)
-        self._servers.append(self._server(target, len(self._servers)))
+        self._servers.append(self._make_server(target, len(self._servers)))
         self.sim.emit(ServerMoved(self.name, old.machine.name, target.name))
         old.leave(discovery.grace_period)
         self.sim.call_later(discovery.move_every, self._move)
@@ -359,7 +359,7 @@ class RpcProcesses:
         pairs: dict[tuple[int, int], None] = {}
         here: dict[int, int] = {}
         for number, machine in enumerate(self._caller_places):
-            for server in self._drawn(number):
+            for server in self._draw_servers(number):
                 peer = self._server_places[server]
                 low, high = sorted((machine.index, peer.index))
                 pair = (low, high) if proxies else (number, server)

@@ -47,7 +47,7 @@ class TraceAccount:
     unused_from: tuple[int, str] | None = None
     _bad: list[str] = field(default_factory=list)
 
-    def arrives(self, time_ns: int) -> None:
+    def record_arrival(self, time_ns: int) -> None:
         """Extend the trace's recorded time span to include a job's arrival."""
         if self.first_ns is None or time_ns < self.first_ns:
             self.first_ns = time_ns
@@ -71,7 +71,7 @@ class TraceAccount:
         if rows:
             self.noted[what] = self.noted.get(what, 0) + rows
 
-    def bad(self, path: Path, line: int, what: str, *, rows: int = 1) -> None:
+    def record_bad_row(self, path: Path, line: int, what: str, *, rows: int = 1) -> None:
         """Count a row that does not parse. Raises ScenarioError at the tenth, unless ``keep_going``."""
         self.rows += rows
         if self.keep_going:

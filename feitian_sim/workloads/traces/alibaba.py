@@ -16,9 +16,9 @@ from pathlib import Path
 
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.dag_names import DagName, read_name
-from feitian_sim.workloads.traces.grouping import TaskRow, grouped
+from feitian_sim.workloads.traces.grouping import TaskRow, group_into_jobs
 from feitian_sim.workloads.traces.job import WHOLE_MACHINE_PPM, TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import real, seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
 
 _2018 = ("task_name", "instance_num", "job_name", "task_type", "status", "start_time", "end_time", "plan_cpu", "plan_mem")
 _HOUR = ("arrive_s", "job_name", "task_name", "duration_s", "plan_cpu", "plan_mem", "instance_num")
@@ -35,12 +35,12 @@ _NO_DAG = DagName(None)
 
 def read_2018(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Jobs of cluster-trace-v2018 ``batch_task.csv``, in the order of the file."""
-    return _read(path, account, _2018, _row_2018)
+    return _read(path, account, _2018, _parse_2018_row)
 
 
 def read_hour(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Yield the jobs of the ``alibaba-hour`` format, which gives an arrival time for each job."""
-    return _read(path, account, _HOUR, _row_hour)
+    return _read(path, account, _HOUR, _parse_hour_row)
 
 
 def read_2017(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
@@ -48,7 +48,7 @@ def read_2017(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
     A job's tasks are independent, and all arrive with its earliest task.
     """
-    return _read(path, account, _2017, _row_2017)
+    return _read(path, account, _2017, _parse_2017_row)
 
 
 Reader = Callable[[list[str], TraceAccount], TaskRow]
@@ -60,49 +60,49 @@ def _read(path: Path, account: TraceAccount, columns: tuple[str, ...], reader: R
             try:
                 row = reader(cells, account)
             except BadRowError as error:
-                account.bad(path, line, str(error))
+                account.record_bad_row(path, line, str(error))
             else:
                 account.rows += 1
                 yield row
 
-    return grouped(rows(), account)
+    return group_into_jobs(rows(), account)
 
 
-def _row_2018(cells: list[str], account: TraceAccount) -> TaskRow:
+def _parse_2018_row(cells: list[str], account: TraceAccount) -> TaskRow:
     name, instances, job, _type, status, start, end, cpu, memory = (cell.strip() for cell in cells)
-    start_ns = seconds(start, "start_time")
-    duration_ns = seconds(end, "end_time") - start_ns
-    reason = _unused(status, instances, duration_ns)
+    start_ns = parse_seconds(start, "start_time")
+    duration_ns = parse_seconds(end, "end_time") - start_ns
+    reason = _find_drop_reason(status, instances, duration_ns)
     if not reason:
         _note_fraction(instances, account)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
-    return TaskRow(_named(job), start_ns, task, read_name(name), reason)
+    task = _parse_task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
+    return TaskRow(_require_name(job), start_ns, task, read_name(name), reason)
 
 
-def _row_hour(cells: list[str], account: TraceAccount) -> TaskRow:
+def _parse_hour_row(cells: list[str], account: TraceAccount) -> TaskRow:
     arrive, job, name, duration, cpu, memory, instances = (cell.strip() for cell in cells)
-    duration_ns = seconds(duration, "duration_s")
-    reason = _unused("Terminated", instances, duration_ns)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
-    return TaskRow(_named(job), seconds(arrive, "arrive_s"), task, read_name(name), reason)
+    duration_ns = parse_seconds(duration, "duration_s")
+    reason = _find_drop_reason("Terminated", instances, duration_ns)
+    task = _parse_task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2018, _PERCENT, reason, account)
+    return TaskRow(_require_name(job), parse_seconds(arrive, "arrive_s"), task, read_name(name), reason)
 
 
-def _row_2017(cells: list[str], account: TraceAccount) -> TaskRow:
+def _parse_2017_row(cells: list[str], account: TraceAccount) -> TaskRow:
     create, modify, job, name, instances, status, cpu, memory = (cell.strip() for cell in cells)
-    create_ns = seconds(create, "create_timestamp")
-    duration_ns = seconds(modify, "modify_timestamp") - create_ns
-    reason = _unused(status, instances, duration_ns)
-    task = _task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2017, _FRACTION, reason, account)
-    return TaskRow(_named(job), create_ns, task, _NO_DAG, reason)
+    create_ns = parse_seconds(create, "create_timestamp")
+    duration_ns = parse_seconds(modify, "modify_timestamp") - create_ns
+    reason = _find_drop_reason(status, instances, duration_ns)
+    task = _parse_task(name, instances, duration_ns, cpu, memory or _PLAN_MEM_2017, _FRACTION, reason, account)
+    return TaskRow(_require_name(job), create_ns, task, _NO_DAG, reason)
 
 
-def _named(job: str) -> str:
+def _require_name(job: str) -> str:
     if not job:
         raise BadRowError("the job's name is blank")
     return job
 
 
-def _unused(status: str, instances: str, duration_ns: int) -> str:
+def _find_drop_reason(status: str, instances: str, duration_ns: int) -> str:
     if status != "Terminated":
         return f"status {status or 'blank'}"
     if not instances:
@@ -115,7 +115,7 @@ def _note_fraction(instances: str, account: TraceAccount) -> None:
         account.note("number of instances written with a point")
 
 
-def _task(
+def _parse_task(
     name: str, instances: str, duration_ns: int, cpu: str, memory: str, unit: int, reason: str, account: TraceAccount
 ) -> TraceTask:
     if not name:
@@ -124,15 +124,15 @@ def _task(
         account.note("blank plan: the most common one is used")
     return TraceTask(
         name,
-        whole(instances or "1", "instance_num", minimum=1),
+        parse_integer(instances or "1", "instance_num", minimum=1),
         max(0, duration_ns),
-        cpu_millicores=max(1, round(_positive(cpu or _PLAN_CPU, "plan_cpu") * 10)),
-        memory_ppm=max(1, round(_positive(memory, "plan_mem") * unit)),
+        cpu_millicores=max(1, round(_parse_non_negative(cpu or _PLAN_CPU, "plan_cpu") * 10)),
+        memory_ppm=max(1, round(_parse_non_negative(memory, "plan_mem") * unit)),
     )
 
 
-def _positive(text: str, what: str) -> float:
-    value = real(text, what)
+def _parse_non_negative(text: str, what: str) -> float:
+    value = parse_number(text, what)
     if value < 0:
         raise BadRowError(f"{what} is {text}: below 0")
     return value

@@ -11,7 +11,7 @@ from pathlib import Path
 from feitian_sim.kernel import GIB
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
-from feitian_sim.workloads.traces.rows import real, seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
 
 _COLUMNS = ("vm_id", "arrive_s", "request_batch", "vcpus", "memory_gb", "life_lo_s", "life_hi_s", "censored")
 
@@ -20,17 +20,17 @@ def read_azure_vm(path: Path, account: TraceAccount) -> Iterator[InstanceRequest
     """Virtual machines in the order of the file."""
     for line, (name, arrive, batch, vcpus, memory, shortest, longest, censored) in table_rows(path, account, _COLUMNS):
         try:
-            lifetime_ns = (seconds(shortest, "life_lo_s") + seconds(longest, "life_hi_s")) // 2
+            lifetime_ns = (parse_seconds(shortest, "life_lo_s") + parse_seconds(longest, "life_hi_s")) // 2
             request = InstanceRequest(
-                seconds(arrive, "arrive_s"),
-                None if whole(censored, "censored") else lifetime_ns,
+                parse_seconds(arrive, "arrive_s"),
+                None if parse_integer(censored, "censored") else lifetime_ns,
                 name,
-                1000 * whole(vcpus, "vcpus", 1),
-                round(real(memory, "memory_gb") * GIB),
+                1000 * parse_integer(vcpus, "vcpus", 1),
+                round(parse_number(memory, "memory_gb") * GIB),
                 batch=batch,
             )
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
             continue
         account.rows += 1
         yield request

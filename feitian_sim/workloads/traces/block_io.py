@@ -11,7 +11,7 @@ from types import MappingProxyType
 
 from feitian_sim.kernel import SECOND, record
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import seconds, table_rows, text_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows, text_rows
 
 _SECTOR_BYTES = 512
 #: A larger request is taken for a wrong column: Linux splits requests at a few MiB.
@@ -64,7 +64,7 @@ class BlockFormat:
                 if request.size_bytes > _MAX_REQUEST_BYTES:
                     raise BadRowError(f"the request has {request.size_bytes} bytes: at most 1GiB is possible")
             except BadRowError as error:
-                account.bad(path, line, str(error))
+                account.record_bad_row(path, line, str(error))
                 continue
             account.rows += 1
             if request.op not in ("read", "write"):
@@ -85,15 +85,18 @@ def _parse_op(text: str, what: str, read: str, write: str) -> str:
 def _parse_msr(cells: list[str]) -> BlockRequest:
     time, host, disk, op, offset, size, _ = cells
     # A Windows file time counts ticks of 100 ns.
-    time_ns, device = whole(time, "Timestamp", 0) * 100, f"{host.strip()}_{whole(disk, 'DiskNumber', 0)}"
+    time_ns, device = parse_integer(time, "Timestamp", 0) * 100, f"{host.strip()}_{parse_integer(disk, 'DiskNumber', 0)}"
     op = _parse_op(op, "Type", "Read", "Write")
-    return BlockRequest(time_ns, device, op, whole(offset, "Offset", 0), whole(size, "Size", 0))
+    return BlockRequest(time_ns, device, op, parse_integer(offset, "Offset", 0), parse_integer(size, "Size", 0))
 
 
 def _parse_mqsim(cells: list[str]) -> BlockRequest:
     time, device, sector, sectors, op = cells
-    extent = whole(sector, "the sector", 0) * _SECTOR_BYTES, whole(sectors, "the number of sectors", 0) * _SECTOR_BYTES
-    return BlockRequest(whole(time, "the time", 0), device, _parse_op(op, "the type", "1", "0"), *extent)
+    extent = (
+        parse_integer(sector, "the sector", 0) * _SECTOR_BYTES,
+        parse_integer(sectors, "the number of sectors", 0) * _SECTOR_BYTES,
+    )
+    return BlockRequest(parse_integer(time, "the time", 0), device, _parse_op(op, "the type", "1", "0"), *extent)
 
 
 def _parse_cloudphysics(cells: list[str]) -> BlockRequest:
@@ -102,8 +105,8 @@ def _parse_cloudphysics(cells: list[str]) -> BlockRequest:
         code = f"{int(op, 16):x}"
     except ValueError:
         raise BadRowError(f"op is {op!r}: a SCSI command in hexadecimal is needed, such as 28 or 2a") from None
-    extent = whole(sector, "lbn", 0) * _SECTOR_BYTES, whole(size, "size", 0)
-    return BlockRequest(seconds(time, "time"), "0", _SCSI_OPS.get(code, code), *extent)
+    extent = parse_integer(sector, "lbn", 0) * _SECTOR_BYTES, parse_integer(size, "size", 0)
+    return BlockRequest(parse_seconds(time, "time"), "0", _SCSI_OPS.get(code, code), *extent)
 
 
 _MSR_COLUMNS = ("Timestamp", "Hostname", "DiskNumber", "Type", "Offset", "Size", "ResponseTime")

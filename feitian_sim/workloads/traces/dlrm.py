@@ -11,7 +11,7 @@ from pathlib import Path
 from feitian_sim.kernel import GIB
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
-from feitian_sim.workloads.traces.rows import real, seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, table_rows
 
 _COLUMNS = (
     "instance_sn", "role", "app_name", "cpu_request", "cpu_limit", "gpu_request", "gpu_limit", "rdma_request",
@@ -30,20 +30,20 @@ def read_dlrm(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     for line, cells in table_rows(path, account, _COLUMNS, unread=unread):
         row = dict(zip(_COLUMNS, cells, strict=True))
         try:
-            created_ns = seconds(row["creation_time"], "creation_time") if row["creation_time"] else 0
-            deleted_ns = seconds(row["deletion_time"], "deletion_time") if row["deletion_time"] else None
+            created_ns = parse_seconds(row["creation_time"], "creation_time") if row["creation_time"] else 0
+            deleted_ns = parse_seconds(row["deletion_time"], "deletion_time") if row["deletion_time"] else None
             request = InstanceRequest(
                 created_ns,
                 None if deleted_ns is None else deleted_ns - created_ns,
                 row["instance_sn"],
-                1000 * whole(row["cpu_request"], "cpu_request", 1),
-                round(real(row["memory_request"], "memory_request") * GIB),
-                gpu_thousandths=1000 * whole(row["gpu_request"], "gpu_request", 0),
+                1000 * parse_integer(row["cpu_request"], "cpu_request", 1),
+                round(parse_number(row["memory_request"], "memory_request") * GIB),
+                gpu_thousandths=1000 * parse_integer(row["gpu_request"], "gpu_request", 0),
                 group=row["app_name"],
-                at_most_per_host=max(0, whole(row["max_instance_per_node"], "max_instance_per_node", -1)),
+                at_most_per_host=max(0, parse_integer(row["max_instance_per_node"], "max_instance_per_node", -1)),
             )
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
             continue
         account.rows += 1
         if deleted_ns is not None and deleted_ns < created_ns:

@@ -30,18 +30,18 @@ def read_document(path: Path, account: TraceAccount) -> Any:
     except UnicodeDecodeError:
         raise ScenarioError(f"{path}: not UTF-8: save the file as UTF-8") from None
     except (gzip.BadGzipFile, EOFError, zlib.error, OSError) as error:
-        return _bad(path, 1, f"the file is cut or damaged and cannot be read to its end ({error})", account)
+        return _reject_document(path, 1, f"the file is cut or damaged and cannot be read to its end ({error})", account)
     if not content.strip():
         raise ScenarioError(f"{path}:1: the trace is empty: a JSON document is needed")
     try:
         return json.loads(content)
     except json.JSONDecodeError as error:
         cut = "the file is cut here" if error.pos >= len(content.rstrip()) - 1 else "not JSON"
-        return _bad(path, error.lineno, f"{cut}, at column {error.colno}: {error.msg}", account)
+        return _reject_document(path, error.lineno, f"{cut}, at column {error.colno}: {error.msg}", account)
 
 
-def _bad(path: Path, line: int, what: str, account: TraceAccount) -> None:
-    account.bad(path, line, what)
+def _reject_document(path: Path, line: int, what: str, account: TraceAccount) -> None:
+    account.record_bad_row(path, line, what)
     account.close()
 
 

@@ -14,7 +14,7 @@ from operator import attrgetter
 
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.dag_names import DagName
-from feitian_sim.workloads.traces.job import TraceJob, TraceTask, circle
+from feitian_sim.workloads.traces.job import TraceJob, TraceTask, find_cycle
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class TaskRow:
     dropped: str = ""
 
 
-def grouped(rows: Iterable[TaskRow], account: TraceAccount) -> Iterator[TraceJob]:
+def group_into_jobs(rows: Iterable[TaskRow], account: TraceAccount) -> Iterator[TraceJob]:
     """Group consecutive task rows into jobs, in file order. The caller counts the rows that it keeps."""
     # Digests of eight bytes: four million names of a whole trace would take half a gigabyte.
     seen: set[bytes] = set()
@@ -42,12 +42,12 @@ def grouped(rows: Iterable[TaskRow], account: TraceAccount) -> Iterator[TraceJob
             account.drop("apart from the other rows of its job", len(together))
             continue
         seen.add(digest)
-        job = _job(name, together, account)
+        job = _build_job(name, together, account)
         if job is not None:
             yield job
 
 
-def _job(name: str, rows: list[TaskRow], account: TraceAccount) -> TraceJob | None:
+def _build_job(name: str, rows: list[TaskRow], account: TraceAccount) -> TraceJob | None:
     used: list[TaskRow] = []
     taken: set[tuple[str, int | None]] = set()
     for row in rows:
@@ -61,8 +61,8 @@ def _job(name: str, rows: list[TaskRow], account: TraceAccount) -> TraceJob | No
             used.append(row)
     if not used:
         return None
-    tasks = _connected(rows, used, account)
-    if round_trip := circle(tasks):
+    tasks = _resolve_parents(rows, used, account)
+    if round_trip := find_cycle(tasks):
         account.drop("its job goes in a circle", len(used))
         account.note(f"circle in {name}: {' -> '.join(round_trip)}")
         return None
@@ -70,7 +70,7 @@ def _job(name: str, rows: list[TaskRow], account: TraceAccount) -> TraceJob | No
     return TraceJob(min(row.arrive_ns for row in used), name, tasks, rows=len(used))
 
 
-def _connected(rows: list[TaskRow], used: list[TaskRow], account: TraceAccount) -> tuple[TraceTask, ...]:
+def _resolve_parents(rows: list[TaskRow], used: list[TaskRow], account: TraceAccount) -> tuple[TraceTask, ...]:
     """Return the tasks with their parents resolved to indexes. A dropped parent is replaced by its own parents."""
     positions = {row.dag.number: position for position, row in enumerate(used) if row.dag.number is not None}
     through = {row.dag.number: row.dag.parents for row in rows if row.dag.number is not None}

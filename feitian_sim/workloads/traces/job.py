@@ -82,7 +82,7 @@ def depths(tasks: tuple[TraceTask, ...]) -> list[int]:
     return found
 
 
-def circle(tasks: tuple[TraceTask, ...]) -> list[str]:
+def find_cycle(tasks: tuple[TraceTask, ...]) -> list[str]:
     """Return the task names along a dependency cycle, repeating the first at the end; empty if there is none."""
     state = [0] * len(tasks)
     for start in range(len(tasks)):

@@ -12,7 +12,7 @@ from pathlib import Path
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
 
 _COLUMNS = (
     "name", "cpu_milli", "memory_mib", "num_gpu", "gpu_milli", "gpu_spec", "qos", "pod_phase", "creation_time",
@@ -23,7 +23,7 @@ _MIB = 1 << 20
 
 def read_openb(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Jobs in the order of the file."""
-    for request, scheduled_ns in _pods(path, account):
+    for request, scheduled_ns in _read_pods(path, account):
         account.jobs_read += 1
         if scheduled_ns is None or request.lifetime_ns is None:
             account.drop("never scheduled, or not deleted")
@@ -42,21 +42,21 @@ def read_openb(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 def read_openb_requests(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Yield all pods as VM requests in file order, including pods that were never scheduled."""
-    return (request for request, _ in _pods(path, account))
+    return (request for request, _ in _read_pods(path, account))
 
 
-def _pods(path: Path, account: TraceAccount) -> Iterator[tuple[InstanceRequest, int | None]]:
+def _read_pods(path: Path, account: TraceAccount) -> Iterator[tuple[InstanceRequest, int | None]]:
     """Each pod, and when it was scheduled."""
     for line, cells in table_rows(path, account, _COLUMNS, unread=("qos", "pod_phase")):
         row = dict(zip(_COLUMNS, cells, strict=True))
         try:
-            cpu, memory, gpus, share = (whole(row[name], name) for name in _COLUMNS[1:5])
-            created_ns = seconds(row["creation_time"], "creation_time")
+            cpu, memory, gpus, share = (parse_integer(row[name], name) for name in _COLUMNS[1:5])
+            created_ns = parse_seconds(row["creation_time"], "creation_time")
             scheduled_ns, deleted_ns = (
-                seconds(row[name], name) if row[name] else None for name in ("scheduled_time", "deletion_time")
+                parse_seconds(row[name], name) if row[name] else None for name in ("scheduled_time", "deletion_time")
             )
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
             continue
         account.rows += 1
         request = InstanceRequest(

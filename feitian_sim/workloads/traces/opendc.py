@@ -22,9 +22,9 @@ def fragments_name(tasks: str) -> str:
 
 def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Virtual machines in the order of the file of tasks. Raises ScenarioError when one of the two files is missing."""
-    tasks = _columns(path, ("id", "submission_time", "duration", "cpu_count", "cpu_capacity", "mem_capacity"))
+    tasks = _read_columns(path, ("id", "submission_time", "duration", "cpu_count", "cpu_capacity", "mem_capacity"))
     beside = find_data_file(fragments_name(path.name), path.parent, (), "It is the second table of an OpenDC trace")
-    ids, lasts_ms, used_mhz = _columns(beside, ("id", "duration", "cpu_usage"))
+    ids, lasts_ms, used_mhz = _read_columns(beside, ("id", "duration", "cpu_usage"))
     fragments: dict[Any, list[tuple[int, float]]] = {}
     for name, duration_ms, mhz in zip(ids, lasts_ms, used_mhz, strict=True):
         fragments.setdefault(name, []).append((duration_ms, mhz))
@@ -32,7 +32,7 @@ def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
         zip(*tasks, strict=True), 1
     ):
         if cores < 1 or capacity_mhz <= 0 or duration_ms < 0:
-            account.bad(path, line, f"{name}: {cores} cores of {capacity_mhz} MHz for {duration_ms} ms")
+            account.record_bad_row(path, line, f"{name}: {cores} cores of {capacity_mhz} MHz for {duration_ms} ms")
             continue
         account.rows += 1
         demand, since_ns = [], 0
@@ -50,7 +50,7 @@ def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     account.close()
 
 
-def _columns(path: Path, names: Sequence[str]) -> list[list[Any]]:
+def _read_columns(path: Path, names: Sequence[str]) -> list[list[Any]]:
     # Slow to load, and few scenarios have such a trace.
     import pyarrow
     from pyarrow import parquet

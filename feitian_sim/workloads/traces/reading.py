@@ -264,7 +264,7 @@ class _Selector(Generic[Row]):
 
     def stream(self) -> Iterator[Row]:
         """Hold one job of each file at a time. Raises _OutOfOrderError."""
-        files = [self._in_order(self._list(path)) for path in self._paths]
+        files = [self._require_order(self._list(path)) for path in self._paths]
         return self._select(files[0] if len(files) == 1 else merge(*files, key=_arrival_ns))
 
     def sort(self) -> Iterator[Row]:
@@ -286,7 +286,7 @@ class _Selector(Generic[Row]):
         return (job for job in self._read(path, self.account) if _wanted(job, self._selection, self.account))
 
     @staticmethod
-    def _in_order(jobs: Iterable[Row]) -> Iterator[Row]:
+    def _require_order(jobs: Iterable[Row]) -> Iterator[Row]:
         latest_ns = None
         for job in jobs:
             if latest_ns is not None and job.arrive_ns < latest_ns:
@@ -317,7 +317,7 @@ class _Selector(Generic[Row]):
                 yield timed
         assert account.balanced(), account
         if not selected:
-            raise ScenarioError(_nothing_left(self._paths, account, selection, self._noun))
+            raise ScenarioError(_explain_empty_selection(self._paths, account, selection, self._noun))
 
 
 @dataclass(frozen=True, slots=True)
@@ -331,7 +331,7 @@ class _Reread(Generic[Row]):
 
 
 def _wanted(job: TraceJob | InstanceRequest | BlockRequest, selection: Selection, account: TraceAccount) -> bool:
-    account.arrives(job.arrive_ns)
+    account.record_arrival(job.arrive_ns)
     if not in_sample(job.name, selection.sample):
         account.drop("not in the sample", job.rows)
         return False
@@ -354,7 +354,7 @@ def in_sample(name: str, share: float) -> bool:
     return place < int(share * 2.0**64)
 
 
-def _nothing_left(paths: Sequence[Path], account: TraceAccount, selection: Selection, noun: str) -> str:
+def _explain_empty_selection(paths: Sequence[Path], account: TraceAccount, selection: Selection, noun: str) -> str:
     files = ", ".join(map(str, paths))
     reasons = ", ".join(f"{count} {reason}" for reason, count in sorted(account.dropped.items()))
     text = f"{files}: no {noun} can be used of {account.rows} rows ({reasons or 'the files are empty'})"

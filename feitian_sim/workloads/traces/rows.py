@@ -38,7 +38,7 @@ class _Lines:
             except (gzip.BadGzipFile, EOFError, zlib.error, OSError) as error:
                 # The lines before the damage are good; the damaged line is lost.
                 what = f"the file is cut or damaged here and cannot be read to its end ({error})"
-                self.account.bad(self.path, self.number + 1, what)
+                self.account.record_bad_row(self.path, self.number + 1, what)
 
 
 def table_rows(
@@ -62,7 +62,7 @@ def table_rows(
     order: list[int | None] | None = None
     minimum, maximum = len(columns), len(columns) + len(optional)
     empty = True
-    for cells in _cells(lines, delimiter):
+    for cells in _read_cells(lines, delimiter):
         if not cells:
             continue
         if empty and order is None and not {cell.strip() for cell in cells}.isdisjoint(columns):
@@ -74,7 +74,9 @@ def table_rows(
         empty = False
         if not minimum <= len(cells) <= maximum:
             what = f"{len(cells)} cells found, {minimum} needed ({', '.join(columns if order is None else header)})"
-            account.bad(path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}")
+            account.record_bad_row(
+                path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}"
+            )
             continue
         if not lines.whole:
             account.note("last line without an end")
@@ -97,7 +99,9 @@ def text_rows(path: Path, account: TraceAccount, fields: int, comment: str) -> I
         empty = False
         if len(cells) != fields:
             what = f"{len(cells)} fields found, {fields} needed"
-            account.bad(path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}")
+            account.record_bad_row(
+                path, lines.number, what if lines.whole else f"the file ends in the middle of this line: {what}"
+            )
             continue
         yield lines.number, cells
     account.close()
@@ -105,7 +109,7 @@ def text_rows(path: Path, account: TraceAccount, fields: int, comment: str) -> I
         raise ScenarioError(f"{path}:{max(1, lines.number)}: the trace is empty: rows of {fields} fields are needed")
 
 
-def _cells(lines: _Lines, delimiter: str) -> Iterator[list[str]]:
+def _read_cells(lines: _Lines, delimiter: str) -> Iterator[list[str]]:
     reader = csv.reader(lines, delimiter=delimiter, strict=True)
     while True:
         try:
@@ -113,18 +117,18 @@ def _cells(lines: _Lines, delimiter: str) -> Iterator[list[str]]:
         except StopIteration:
             return
         except csv.Error as error:
-            lines.account.bad(lines.path, lines.number, f"not a row of a table: {error}")
+            lines.account.record_bad_row(lines.path, lines.number, f"not a row of a table: {error}")
 
 
 # Numbers in cells
 
 
-def whole(text: str, what: str, minimum: int | None = None) -> int:
+def parse_integer(text: str, what: str, minimum: int | None = None) -> int:
     """Parse an integer, also accepting the form 1.0. Raises BadRowError."""
     try:
         value = int(text)
     except ValueError:
-        number = real(text, what)
+        number = parse_number(text, what)
         value = int(number)
         if value != number:
             raise BadRowError(f"{what} is {text!r}: a whole number is needed") from None
@@ -135,7 +139,7 @@ def whole(text: str, what: str, minimum: int | None = None) -> int:
     return value
 
 
-def real(text: str, what: str) -> float:
+def parse_number(text: str, what: str) -> float:
     """Parse a finite number. Raises BadRowError."""
     try:
         value = float(text)
@@ -146,12 +150,12 @@ def real(text: str, what: str) -> float:
     return value
 
 
-def seconds(text: str, what: str) -> int:
+def parse_seconds(text: str, what: str) -> int:
     """Parse a number of seconds and return nanoseconds. Raises BadRowError."""
     try:
         value = int(text)
     except ValueError:
-        value_ns = round(real(text, what) * SECOND)
+        value_ns = round(parse_number(text, what) * SECOND)
     else:
         value_ns = value * SECOND
     if abs(value_ns) > _LARGEST:

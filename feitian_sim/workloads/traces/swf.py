@@ -12,7 +12,7 @@ from pathlib import Path
 
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import real, seconds, text_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_number, parse_seconds, text_rows
 
 _FIELDS = 18
 _KB = 1024
@@ -24,7 +24,7 @@ def read_swf(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
         try:
             job = _parse(cells, account)
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
             continue
         account.rows += 1
         account.jobs_read += 1
@@ -36,15 +36,15 @@ def read_swf(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
 
 def _parse(cells: list[str], account: TraceAccount) -> TraceJob | str:
     """Return the job of a row, or the reason why it is not used. Other fields are not read: some have fractions."""
-    submit_ns = seconds(cells[1], "field 2")
+    submit_ns = parse_seconds(cells[1], "field 2")
     if submit_ns < 0:
         raise BadRowError(f"field 2 (submit time) is {cells[1]}: at least 0 is needed")
     if account.unused_from is not None and submit_ns >= account.unused_from[0]:
         return account.unused_from[1]
-    number, status = whole(cells[0], "field 1"), whole(cells[10], "field 11")
-    allocated, requested = whole(cells[4], "field 5"), whole(cells[7], "field 8")
-    run_ns, requested_ns = seconds(cells[3], "field 4"), seconds(cells[8], "field 9")
-    memory_kb = max(0.0, real(cells[6], "field 7"), real(cells[9], "field 10"))
+    number, status = parse_integer(cells[0], "field 1"), parse_integer(cells[10], "field 11")
+    allocated, requested = parse_integer(cells[4], "field 5"), parse_integer(cells[7], "field 8")
+    run_ns, requested_ns = parse_seconds(cells[3], "field 4"), parse_seconds(cells[8], "field 9")
+    memory_kb = max(0.0, parse_number(cells[6], "field 7"), parse_number(cells[9], "field 10"))
     cpus = allocated if allocated > 0 else requested
     if status == 5:
         return "status 5: cancelled"

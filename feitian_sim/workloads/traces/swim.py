@@ -13,7 +13,7 @@ from pathlib import Path
 
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
 from feitian_sim.workloads.traces.job import TraceJob, TraceTask
-from feitian_sim.workloads.traces.rows import seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
 
 _COLUMNS = ("job_id", "submit_s", "gap_s", "map_input_bytes", "shuffle_bytes", "reduce_output_bytes")
 SPLIT_BYTES = 64 << 20
@@ -24,9 +24,9 @@ def read_swim(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     """Jobs in the order of the file."""
     for line, cells in table_rows(path, account, _COLUMNS, delimiter="\t", optional=("input_path",), unread=("gap_s",)):
         try:
-            job = _job(cells)
+            job = _parse_job(cells)
         except BadRowError as error:
-            account.bad(path, line, str(error))
+            account.record_bad_row(path, line, str(error))
             continue
         account.rows += 1
         account.jobs_read += 1
@@ -34,11 +34,11 @@ def read_swim(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
         yield job
 
 
-def _job(cells: list[str]) -> TraceJob:
+def _parse_job(cells: list[str]) -> TraceJob:
     name, submit, _gap, read, shuffled, written = (cell.strip() for cell in cells[:6])
-    input_bytes = whole(read, "map_input_bytes", minimum=0)
-    shuffle_bytes = whole(shuffled, "shuffle_bytes", minimum=0)
-    output_bytes = whole(written, "reduce_output_bytes", minimum=0)
+    input_bytes = parse_integer(read, "map_input_bytes", minimum=0)
+    shuffle_bytes = parse_integer(shuffled, "shuffle_bytes", minimum=0)
+    output_bytes = parse_integer(written, "reduce_output_bytes", minimum=0)
     path = cells[6].strip() if len(cells) > 6 else ""
     maps = TraceTask(
         "map",
@@ -54,4 +54,4 @@ def _job(cells: list[str]) -> TraceJob:
         shuffle_bytes=shuffle_bytes,
         output_bytes=output_bytes,
     )
-    return TraceJob(seconds(submit, "submit_s"), name, (maps, reduces) if shuffle_bytes else (maps,))
+    return TraceJob(parse_seconds(submit, "submit_s"), name, (maps, reduces) if shuffle_bytes else (maps,))

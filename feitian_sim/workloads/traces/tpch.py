@@ -14,7 +14,7 @@ from typing import Any
 from feitian_sim.kernel import MILLISECOND
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.documents import BadDocumentError, member, number, read_document
-from feitian_sim.workloads.traces.job import TraceJob, TraceTask, circle
+from feitian_sim.workloads.traces.job import TraceJob, TraceTask, find_cycle
 
 
 def read_tpch(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
@@ -23,26 +23,26 @@ def read_tpch(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     if queries is None:
         return
     if not isinstance(queries, list):
-        account.bad(path, 1, "a list of queries is needed")
+        account.record_bad_row(path, 1, "a list of queries is needed")
         account.close()
         return
     for index, query in enumerate(queries):
         try:
-            job = _job(query, f"query [{index}]")
+            job = _parse_job(query, f"query [{index}]")
         except BadDocumentError as error:
-            account.bad(path, 1, str(error))
+            account.record_bad_row(path, 1, str(error))
             continue
         account.rows += job.rows
         account.jobs_read += 1
         account.edges_read += job.edges
-        if circle(job.tasks):
+        if find_cycle(job.tasks):
             account.drop("its job goes in a circle", job.rows)
             continue
         yield job
     account.close()
 
 
-def _job(query: Any, where: str) -> TraceJob:
+def _parse_job(query: Any, where: str) -> TraceJob:
     stages = member(query, "stages", list, where)
     if not stages:
         raise BadDocumentError(f"{where} has no stages")

@@ -13,7 +13,7 @@ from typing import Any
 from feitian_sim.kernel import SECOND
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.documents import BadDocumentError, member, number, read_document
-from feitian_sim.workloads.traces.job import TraceJob, TraceTask, circle
+from feitian_sim.workloads.traces.job import TraceJob, TraceTask, find_cycle
 
 VERSION = "1.5"
 
@@ -24,22 +24,22 @@ def read_wfformat(path: Path, account: TraceAccount) -> Iterator[TraceJob]:
     if document is None:
         return
     try:
-        job = _job(path, document, account)
+        job = _parse_job(path, document, account)
     except BadDocumentError as error:
-        account.bad(path, 1, str(error))
+        account.record_bad_row(path, 1, str(error))
         account.close()
         return
     account.jobs_read += 1
     account.rows += job.rows
     account.edges_read += job.edges
-    if round_trip := circle(job.tasks):
+    if round_trip := find_cycle(job.tasks):
         account.drop("its job goes in a circle", job.rows)
         account.note(f"circle in {job.name}: {' -> '.join(round_trip)}")
         return
     yield job
 
 
-def _job(path: Path, document: Any, account: TraceAccount) -> TraceJob:
+def _parse_job(path: Path, document: Any, account: TraceAccount) -> TraceJob:
     version = member(document, "schemaVersion", str, "the document", "not given")
     if version != VERSION:
         account.note(f"schema version {version}, read as {VERSION}")
@@ -60,12 +60,12 @@ def _job(path: Path, document: Any, account: TraceAccount) -> TraceJob:
     if len(positions) < len(tasks):
         raise BadDocumentError("two tasks of workflow.specification have the same id")
     produced = {name for task in tasks for name in task.get("outputFiles", ())}
-    made = tuple(_task(task, positions, sizes, executed, produced, account) for task in tasks)
+    made = tuple(_parse_task(task, positions, sizes, executed, produced, account) for task in tasks)
     name = path.name.removesuffix(".gz").removesuffix(".json")
     return TraceJob(0, name, made, rows=len(made))
 
 
-def _task(
+def _parse_task(
     task: Any,
     positions: dict[str, int],
     sizes: dict[str, int],

@@ -24,7 +24,9 @@ from feitian_sim.kernel.tracing.event_trace import FactLine
 from feitian_sim.workloads.hardware.request_queue import RequestQueue
 from tests.support.studies import run
 
-ARRIVE, SERVED = (f"feitian_sim.workloads.hardware.request_queue.RequestQueue.{name}" for name in ("_arrive", "_served"))
+ARRIVE, SERVED = (
+    f"feitian_sim.workloads.hardware.request_queue.RequestQueue.{name}" for name in ("_on_arrival", "_on_served")
+)
 
 
 @fact("test.happened")
@@ -112,7 +114,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     made: Made, changed: Callable[..., Path], plain: str
 ) -> None:
     # The plain one is either stored whole, or repeated by the plain code.
-    folder, other = made(plain), changed("_arrive", _draws_once_more)
+    folder, other = made(plain), changed("_on_arrival", _draws_once_more)
     found = diff(folder, other)
     divergence = _divergence(found)
     first, second = divergence.first, divergence.second
@@ -125,7 +127,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     assert served[0].name.owner == "load.requests"
     assert (
         served[0].name.source
-        == f"feitian_sim/workloads/hardware/request_queue.py:{RequestQueue._served.__code__.co_firstlineno}"
+        == f"feitian_sim/workloads/hardware/request_queue.py:{RequestQueue._on_served.__code__.co_firstlineno}"
     )
     assert divergence.common is not None
     assert divergence.common.number == divergence.number - 1
@@ -137,7 +139,7 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
 
 @pytest.mark.slow
 def test_an_event_with_another_outcome_is_named_with_the_fact(made: Made, changed: Callable[..., Path]) -> None:
-    found = diff(made(), changed("_served", _reports_more))
+    found = diff(made(), changed("_on_served", _reports_more))
     divergence = _divergence(found)
     assert divergence.same_event
     assert divergence.first is not None
@@ -163,7 +165,7 @@ def test_the_run_that_differs_is_named(made: Made, changed: Callable[..., Path],
         if queue._sim.run_number == 1:
             _draws_once_more(queue, given)
 
-    found = diff(made(plain, runs=3), changed("_arrive", only_in_the_second, runs=2))
+    found = diff(made(plain, runs=3), changed("_on_arrival", only_in_the_second, runs=2))
     assert (found.run, found.runs) == (1, 2)
     assert found.remarks == ("the numbers of runs differ: 3 and 2",)
 
@@ -192,7 +194,7 @@ def test_a_run_that_ended_earlier_has_no_event_there(made: Made) -> None:
 
 @pytest.mark.slow
 def test_what_cannot_be_repeated_is_rejected(made: Made, changed: Callable[..., Path]) -> None:
-    other = changed("_arrive", _draws_once_more, events="checkpoints")
+    other = changed("_on_arrival", _draws_once_more, events="checkpoints")
     with pytest.raises(EnvironmentFailure, match="cannot be repeated"):
         diff(made(), other)
 
@@ -227,7 +229,7 @@ def test_the_command_says_the_same_or_where(
     plain = made()
     assert _command(plain, made()) == ExitCode.DONE
     assert "the same, event by event, in 1 run\n" in capsys.readouterr().out
-    assert _command(plain, changed("_arrive", _draws_once_more)) == ExitCode.FAILED
+    assert _command(plain, changed("_on_arrival", _draws_once_more)) == ExitCode.FAILED
     shown = capsys.readouterr().out
     assert "last common event  event " in shown
     assert "[feitian_sim/workloads/hardware/request_queue.py:" in shown
@@ -238,7 +240,7 @@ def test_the_command_says_the_same_or_where(
 def test_the_command_answers_in_json(
     made: Made, changed: Callable[..., Path], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert _command(made(), changed("_served", _reports_more), "--json") == ExitCode.FAILED
+    assert _command(made(), changed("_on_served", _reports_more), "--json") == ExitCode.FAILED
     document = json.loads(capsys.readouterr().out)
     assert document["equal"] is False
     assert document["event"]["same_event"] is True

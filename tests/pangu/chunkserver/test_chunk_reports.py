@@ -233,7 +233,7 @@ def test_a_late_order_to_drop_spares_only_a_sound_newer_replica(monkeypatch, sta
         # To this master, the report is too old to doubt.
         harness.core.context.state.chunks.raise_version(chunk, 9)
         effects = harness.core.handle(0, report, harness.sim.now + 60 * SECOND)
-        server.registered(next(effect.message for effect in effects if isinstance(effect, Reply)))
+        server.accept_registration(next(effect.message for effect in effects if isinstance(effect, Reply)))
     else:
         server._drop(SimpleNamespace(message=command, reply=lambda _: None))
     assert (replicas.store.get(chunk) is not None) == (state == "newer")

@@ -78,17 +78,17 @@ def test_intervals_leave_out_reports_outages_and_pauses_of_the_master() -> None:
     detector.discount_pause(25, 45)
     for sent_ns, at_ns in ((29, 46), (39, 46), (49, 50), (59, 60)):
         detector.record_heartbeat(0, sent_ns, at_ns)
-    assert (detector.next_check_ns(60), detector.silent(79), detector.silent(80)) == (80, [], [0])
+    assert (detector.next_check_ns(60), detector.pop_timed_out(79), detector.pop_timed_out(80)) == (80, [], [0])
     detector.record_contact(0, 95)
     detector.record_heartbeat(0, 99, 100)
     assert policy._seen == [None, 10, None, None, None, 10, "returned after 35", None]
-    assert (detector.silent(120), detector.next_check_ns(120), detector.silent(130)) == ([], 130, [0])
+    assert (detector.pop_timed_out(120), detector.next_check_ns(120), detector.pop_timed_out(130)) == ([], 130, [0])
 
 
 def test_the_configured_timeout_is_the_limit_and_applies_to_an_added_server() -> None:
     assert FailureDetector(1, 15, 1, 0, Recorder(), 10).next_check_ns(0) == 15
     detector = FailureDetector(1, 1000, 1, 0, policy := Recorder(), 10)
-    assert detector.silent(20) == [0]
+    assert detector.pop_timed_out(20) == [0]
     detector.expect(0, 50)
     assert detector.next_check_ns(50) == 1050
     detector.record_contact(0, 60)

@@ -13,23 +13,23 @@ def test_a_silent_server_is_reported_once_until_it_is_seen_again():
     detector = FailureDetector(3, timeout_ns=30, scan_ns=10, now_ns=0)
     detector.record_contact(1, 5)
     assert detector.next_check_ns(5) == 30
-    assert detector.silent(30) == [0, 2]
-    assert detector.silent(40) == [1]
-    assert detector.silent(50) == []
+    assert detector.pop_timed_out(30) == [0, 2]
+    assert detector.pop_timed_out(40) == [1]
+    assert detector.pop_timed_out(50) == []
     assert detector.next_check_ns(50) is None
     detector.record_contact(0, 60)
     assert detector.next_check_ns(60) == 90
-    assert detector.silent(90) == [0]
+    assert detector.pop_timed_out(90) == [0]
 
 
 def test_an_elided_server_is_never_silent():
     detector = FailureDetector(2, timeout_ns=30, scan_ns=10, now_ns=0)
     detector.elide(0, True)
-    assert detector.silent(100) == [1]
+    assert detector.pop_timed_out(100) == [1]
     detector.record_contact(0, 95)
     detector.elide(0, False)
-    assert detector.silent(120) == []
-    assert detector.silent(130) == [0]
+    assert detector.pop_timed_out(120) == []
+    assert detector.pop_timed_out(130) == [0]
 
 
 def test_a_pause_of_the_leader_is_not_silence():
@@ -37,10 +37,10 @@ def test_a_pause_of_the_leader_is_not_silence():
     assert detector.next_check_ns(0) == 30
     detector.record_contact(1, 60)
     detector.discount_pause(10, 60)
-    assert detector.silent(60) == []
+    assert detector.pop_timed_out(60) == []
     assert detector.next_check_ns(60) == 80
-    assert detector.silent(80) == [0]
-    assert detector.silent(90) == [1]
+    assert detector.pop_timed_out(80) == [0]
+    assert detector.pop_timed_out(90) == [1]
 
 
 @given(st.lists(st.integers(1, 40), min_size=1, max_size=8), st.integers(1, 12), st.integers(5, 60))
@@ -53,7 +53,7 @@ def test_polling_when_notified_finds_everybody_at_the_first_tick_past_the_timeou
         assert check > now
         assert check % scan == 0
         now = check
-        found |= dict.fromkeys(detector.silent(now), now)
+        found |= dict.fromkeys(detector.pop_timed_out(now), now)
     for server, at in enumerate(received):
         tick = -(-(at + timeout) // scan) * scan
         # Looking does not go back to before the last that was received.

@@ -152,8 +152,8 @@ def test_the_limits_end_a_migration_that_the_largest_throttle_does_not():
 def interrupt_term(harness: EcsHarness) -> None:
     """End the master's term and start another in the same process, as when its Nuwa session is briefly in doubt."""
     master = next(master for master in harness.cell.masters if master.term is not None)
-    master._was_deposed()
-    master._was_elected()
+    master._drop_leadership()
+    master._take_leadership()
 
 
 @pytest.mark.slow

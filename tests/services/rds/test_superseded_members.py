@@ -57,7 +57,7 @@ def test_a_replica_stays_offered_when_its_superseded_boot_returns():
     platform.sim.run_until(100 * SECOND)
     (replica,) = platform.context.cell(RdsCell).program.replicas_of("db")
     assert replica.boot == 2
-    assert list(platform.context.cell(NuwaCell).listed(replicas_of("db"))) == [replica.address]
+    assert list(platform.context.cell(NuwaCell).list_addresses(replicas_of("db"))) == [replica.address]
 
 
 @pytest.mark.slow
@@ -89,13 +89,13 @@ def test_only_the_latest_boot_of_a_replica_is_followed_and_offered():
     harness.do(harness.client().transaction(lambda transaction: transaction.insert("t", (1,), {})))
     harness.run(10)
     assert (earlier.applied_lsn, later.applied_lsn) == (0, 1)
-    assert list(harness.nuwa.listed(replicas_of("db"))) == [later.address]
+    assert list(harness.nuwa.list_addresses(replicas_of("db"))) == [later.address]
 
     # The process of the earlier boot restarts, and registers again.
     earlier.instance.process.kill()
     earlier.instance.process.start()
     harness.run(1)
-    assert list(harness.nuwa.listed(replicas_of("db"))) == [later.address]
+    assert list(harness.nuwa.list_addresses(replicas_of("db"))) == [later.address]
     assert harness.program.replicas_of("db") == [later]
 
 
@@ -110,4 +110,4 @@ def test_a_superseded_boot_does_not_withdraw_the_entry_of_the_primary():
     # As after an error of its disks.
     earlier.lease.withdraw()
     harness.run(1)
-    assert list(harness.nuwa.listed(service_of("db"))) == [later.address]
+    assert list(harness.nuwa.list_addresses(service_of("db"))) == [later.address]

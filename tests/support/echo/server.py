@@ -22,7 +22,7 @@ class EchoServer(ElectedServer[int]):
         super().__init__(process, election, rejection="this server is not the leader")
         self.serve(Say, self._say, USE)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Serve at once."""
         self.term = 1
         self.announce()

@@ -9,7 +9,7 @@ from copy import deepcopy
 from typing import Any
 
 from feitian_sim.kernel.units import format_size, parse_size
-from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.lint import KeyPath, format_key_path
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.resolved import resolved_data
 from feitian_sim.scenario.source.overrides import key_path
@@ -35,7 +35,7 @@ def find_values(scenario: Node, key: str) -> dict[str, Any]:
 def _walk(node: Any, rest: KeyPath, path: KeyPath) -> Iterator[tuple[str, Any]]:
     if not rest:
         if node is not None:
-            yield dotted(path), node
+            yield format_key_path(path), node
     elif isinstance(node, list):
         for index, item in enumerate(node):
             if rest[0] == index:

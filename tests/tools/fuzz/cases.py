@@ -21,7 +21,7 @@ from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.placement import POLICIES
-from feitian_sim.runtime.lint import ScenarioProblems, dotted
+from feitian_sim.runtime.lint import ScenarioProblems, format_key_path
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.invariants import known_ids
 from feitian_sim.scenario.lint.batched_limits import list_simulated_faults
@@ -248,9 +248,9 @@ def _is_beyond_assumptions(fault: Node) -> bool:
 
 def _blamed(problem: Problem, paths: list[KeyPath]) -> list[KeyPath]:
     """The options that a problem is about: at its key, else in its message, else nearest to its key."""
-    direct = [path for path in paths if problem.key.startswith(dotted(path))]
+    direct = [path for path in paths if problem.key.startswith(format_key_path(path))]
     named = [path for path in paths if str(path[-1]) in problem.message]
-    near = [path for path in paths if problem.key.startswith(dotted(path[:-1]))]
+    near = [path for path in paths if problem.key.startswith(format_key_path(path[:-1]))]
     section = [path for path in paths if problem.key.startswith(str(path[0]))]
     return (
         direct or [path for path in named if path in section] or named or near or section or paths[: len(paths) // 2 + 1]
@@ -487,7 +487,7 @@ def _arguments(values: Values, command: str, slots: list[list[tuple[KeyPath, Nod
         path, node = values.pick(values.pick(slots))
         pair = dict.fromkeys(json.dumps(values.value(node, path, typical=True)).strip('"') for _ in range(4))
         is_usable = len(pair) > 1 and not any(mark in "".join(pair) for mark in "{[") and "extra" not in pair
-        varied = f"{dotted(path)}={','.join(list(pair)[:2])}" if is_usable else "cluster.machine.cores=8,16"
+        varied = f"{format_key_path(path)}={','.join(list(pair)[:2])}" if is_usable else "cluster.machine.cores=8,16"
         arguments += ["--vary", varied, "--runs", values.pick(("1", "2"))]
     elif command != "run":
         key, choices = values.pick((("placement", list(POLICIES)), ("redundancy", _CODES[:4])))

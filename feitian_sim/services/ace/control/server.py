@@ -67,7 +67,7 @@ class ControlServer(ElectedServer[Term]):
         self.serve(m.Report, _reported, ENGINE)
         self.serve(m.ReleaseVersion, _release, RELEASE)
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Start a leadership term: load the application records from Nuwa, then serve requests."""
         epoch = self.epoch
         term = Term(epoch, self.process.owner.part(f"term {epoch}"))
@@ -112,7 +112,7 @@ class ControlServer(ElectedServer[Term]):
         self.term = term
         self.announce()
 
-    def deposed(self) -> None:
+    def on_deposed(self) -> None:
         """End the term's in-flight work, even if the server had not started to serve."""
         if self._elected_term is not None:
             self._elected_term.owner.kill()

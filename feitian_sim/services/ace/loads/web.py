@@ -19,7 +19,7 @@ from feitian_sim.services.ace.wiring import AceCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
 from feitian_sim.workloads.popularity import Chooser
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 _USER = "web"
 
@@ -69,7 +69,7 @@ class WebVisitors:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, f"application {self.config.application}", self._driver.start)
+        start = watch_start(self._sim, self.name, f"application {self.config.application}", self._driver.start)
         self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, start)
 
     def check(self) -> list[str]:

@@ -19,7 +19,7 @@ from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
 
@@ -67,7 +67,7 @@ class InstanceUsers:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "ECS", self._driver.start)
+        start = watch_start(self._sim, self.name, "ECS", self._driver.start)
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
@@ -247,7 +247,7 @@ class InstanceTrace:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         emit_account(self._sim, self.name, self._account)
-        start = awaiting(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
+        start = watch_start(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _next(self, number: int, start_ns: int) -> None:

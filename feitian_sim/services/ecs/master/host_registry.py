@@ -133,7 +133,7 @@ class HostRegistry:
 
     def silent(self, now_ns: int) -> list[Host]:
         """Mark the hosts whose heartbeats have timed out as dead, and return the newly dead hosts."""
-        hosts = [self.hosts.get(self._names[number]) for number in self._detector.silent(now_ns)]
+        hosts = [self.hosts.get(self._names[number]) for number in self._detector.pop_timed_out(now_ns)]
         return [host for host in hosts if host is not None and self.died(host)]
 
     def died(self, host: Host) -> bool:

@@ -16,7 +16,7 @@ from feitian_sim.kernel import Simulation, Steps, Stream, noop
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.pubsub import Publisher
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.runtime.admission import admitted
+from feitian_sim.runtime.admission import make_admission
 from feitian_sim.runtime.drain_commands import DrainOrder
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
@@ -103,7 +103,7 @@ class EcsMaster(ElectedServer[Term]):
     def _instances_waiting(self) -> float:
         return math.nan if self.term is None else self.term.controller.waiting
 
-    def elected(self) -> None:
+    def on_elected(self) -> None:
         """Start a leadership term: load the records from the log, then serve requests."""
         self.process.owner.process(self._start(self.epoch))
 
@@ -132,7 +132,7 @@ class EcsMaster(ElectedServer[Term]):
             else:
                 _execute(term, call)
 
-        admit = admitted(process.endpoint, parts.config.admission, _throttle, "ecs_master")(serve)
+        admit = make_admission(process.endpoint, parts.config.admission, _throttle, "ecs_master")(serve)
         self.term = term = Term(epoch, controller, requests, admit, PendingCalls())
         controller.start()
         self.announce()
@@ -152,7 +152,7 @@ class EcsMaster(ElectedServer[Term]):
                 if isinstance(change, Instance):
                     self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
 
-    def ended(self, term: Term) -> None:
+    def on_term_ended(self, term: Term) -> None:
         """Stop sending commands to hosts and fail the pending calls, because this leadership term has ended."""
         term.controller.end()
         term.pending_calls.fail_all(_TERM_ENDED)

@@ -17,7 +17,7 @@ from feitian_sim.services.odps.sql.statements import tokens_of
 from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 _USER = "odps-queries"
 _NAME = re.compile(r"--\s*name:\s*(\S+)")
@@ -107,7 +107,7 @@ class QueryClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "ODPS", self._driver.start)
+        start = watch_start(self._sim, self.name, "ODPS", self._driver.start)
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:

@@ -33,7 +33,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import RegularAnswer
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.invalid_requests.tenant import error_of
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
 _CONTEST_NS = 5 * MILLISECOND
@@ -80,12 +80,12 @@ class ObjectHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "OSS", lambda: self._sim.process(self._start()))
+        start = watch_start(self._sim, self.name, "OSS", lambda: self._sim.process(self._start()))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _start(self) -> Steps:
         """Create the bucket, start the clients, and optionally read and delete everything at the end."""
-        yield from self._prepared(self._create())
+        yield from self._record_setup(self._create())
         # Its clients race each other on purpose.
         for code in (NO_SUCH_BUCKET, NO_SUCH_UPLOAD, NO_SUCH_VERSION, PRECONDITION_FAILED):
             self._sim.trace(RegularAnswer, self.name, code)
@@ -93,7 +93,7 @@ class ObjectHistory(HistoryOfSteps):
         if self.config.read_back is not None:
             yield from self._read_back(self.config, self.config.read_back)
             for name, read in self._others.items():
-                yield from self._confirmed(PlannedOperation("get", name, ""), read)
+                yield from self._record_with_retries(PlannedOperation("get", name, ""), read)
         if self.config.delete_all:
             while not self._recorder.finished:
                 yield self._sim.timeout(AGAIN_NS)
@@ -101,7 +101,7 @@ class ObjectHistory(HistoryOfSteps):
             for bucket in self._buckets:
                 deletion = delete_all(self._sim, self._clients[0], bucket, has_versions=has_versions)
                 if self.config.read_back is not None:
-                    deletion = self._recorded(PlannedOperation("empty", bucket, ""), deletion)
+                    deletion = self._record_steps(PlannedOperation("empty", bucket, ""), deletion)
                 yield from deletion
         self._is_done = True
 
@@ -177,7 +177,7 @@ class ObjectHistory(HistoryOfSteps):
                 if older:
                     self._pruned[older[-1]] = None
                     deletion = PlannedOperation("delete", f"{key}@{older[-1]}", "")
-                    yield from self._confirmed(deletion, partial(objects.delete, bucket, key, older[-1]))
+                    yield from self._record_with_retries(deletion, partial(objects.delete, bucket, key, older[-1]))
             case "recreate":
                 yield from self._recreate(objects, key, value)
             case "toggle":
@@ -215,7 +215,7 @@ class ObjectHistory(HistoryOfSteps):
             name = f"{key}@{info.version}"
             if info.version != NULL and not info.is_marker and name not in self._others:
                 self._others[name] = partial(self._get, client, self.name, key, info.version)
-                yield from self._recorded(PlannedOperation("put", name, self._values.get(info.etag, info.etag)))
+                yield from self._record_steps(PlannedOperation("put", name, self._values.get(info.etag, info.etag)))
         return versions
 
     def _newest(self, client: ObjectClient, key: str) -> Generator[Any, Any, str]:
@@ -247,9 +247,9 @@ class ObjectHistory(HistoryOfSteps):
         yield from client.create_bucket(bucket)
         name = f"{bucket}/{key}"
         put = partial(client.put, bucket, key, self._content(value))
-        yield from self._confirmed(PlannedOperation("put", name, value), put)
+        yield from self._record_with_retries(PlannedOperation("put", name, value), put)
         self._others[name] = read
-        yield from self._confirmed(PlannedOperation("get", name, ""), read)
+        yield from self._record_with_retries(PlannedOperation("get", name, ""), read)
 
     def _list(self, client: ObjectClient, prefix: str, delimiter: str) -> Generator[Any, Any, list[str]]:
         """List the objects with a prefix as ``name=value``, page by page, including those under common prefixes."""

@@ -29,7 +29,7 @@ from feitian_sim.services.oss.loads.config import ObjectsLoad
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.popularity_config import Popularity, UniformPopularity
 from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
-from feitian_sim.workloads.traces.rows import seconds, table_rows, whole
+from feitian_sim.workloads.traces.rows import parse_integer, parse_seconds, table_rows
 
 
 @record
@@ -213,9 +213,12 @@ class RequestLog:
         for line, (time, method, name, status, size) in table_rows(path, account, columns):
             account.rows += 1
             try:
-                time_ns, request = seconds(time, "unix_s"), _request(method, name, whole(status, "status"), size)
+                time_ns, request = (
+                    parse_seconds(time, "unix_s"),
+                    _request(method, name, parse_integer(status, "status"), size),
+                )
             except BadRowError as error:
-                account.bad(path, line, str(error), rows=0)
+                account.record_bad_row(path, line, str(error), rows=0)
                 continue
             if request is None:
                 account.drop(f"{method} with status {status} is no request for an object")
@@ -249,13 +252,13 @@ def _request(method: str, path: str, status: int, size: str) -> ObjectRequest | 
     if not name:
         return None
     if method == "PUT" and status in _WRITES:
-        return ObjectRequest("put", 0, name, whole(size or "0", "bytes", 0))
+        return ObjectRequest("put", 0, name, parse_integer(size or "0", "bytes", 0))
     if method == "DELETE" and status in _WRITES:
         return ObjectRequest("delete", 0, name)
     if method == "HEAD" and status in _READS:
         return ObjectRequest("head", 0, name)
     if method == "GET" and status in _READS:
-        return ObjectRequest(_READS[status], 0, name, whole(size or "0", "bytes", 0))
+        return ObjectRequest(_READS[status], 0, name, parse_integer(size or "0", "bytes", 0))
     return ObjectRequest("get", 0, _NOT_THERE + name) if method == "GET" and status == _MISSING else None
 
 

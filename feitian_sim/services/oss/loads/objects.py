@@ -34,7 +34,7 @@ from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRead, Returned
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 from feitian_sim.workloads.trace_span import outside_the_run
 
 _LISTED = 100
@@ -108,7 +108,7 @@ class ObjectProcesses:
             self._sim.emit(MixRead(self._name, account.rows, account.kept))
             for reason, rows in sorted(account.dropped.items()):
                 self._sim.emit(MixDropped(self._name, reason, rows))
-        start = awaiting(self._sim, self._name, "OSS", lambda: self._sim.process(self._prepare(then)))
+        start = watch_start(self._sim, self._name, "OSS", lambda: self._sim.process(self._prepare(then)))
         self._cell.when_ready(start)
 
     def _prepare(self, then: Any) -> Steps:

@@ -8,7 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel.measures.metric import Metric, Tables
 from feitian_sim.kernel.measures.request_latency import per_active_s
-from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.runtime.load_requests import LoadRequests, measure_requests
 
 
 def load_requests(tables: Tables) -> LoadRequests | None:
@@ -16,7 +16,7 @@ def load_requests(tables: Tables) -> LoadRequests | None:
     return LoadRequests.of(tables, "ots.operation", lambda _: True, min_overdue_s=1.0)
 
 
-_measured = partial(measured, load_requests)
+_measured = partial(measure_requests, load_requests)
 
 
 def _latency(op: str, what: str, *headline: str) -> Metric:

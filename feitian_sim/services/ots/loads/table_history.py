@@ -22,7 +22,7 @@ from feitian_sim.services.ots.wiring import OtsCell, ensure_table
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.invalid_requests.tenant import error_of
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 _USER = "history"
 _KEY: dict[str, KeyType] = {"group": "string", "row": "string"}
@@ -62,12 +62,12 @@ class TableHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._start()))
+        start = watch_start(self._sim, self.name, "OTS", lambda: self._sim.process(self._start()))
         self._cell.when_ready(start)
 
     def _start(self) -> Steps:
         """Create the table, start the clients, and optionally read everything at the end."""
-        yield from self._prepared(ensure_table(self._sim, self._clients[0], self._table, _KEY))
+        yield from self._record_setup(ensure_table(self._sim, self._clients[0], self._table, _KEY))
         self._recorder.start()
         for number in range(self.config.recreations):
             yield from self._recreate(str(number), self._brief[number % 2], self._brief[1 - number % 2])
@@ -89,7 +89,9 @@ class TableHistory(HistoryOfSteps):
 
         put, delete = partial(user.put, table, key, self._row(value)), partial(owner.delete_table, table)
         for op, attempt in (("create", create), ("get", read), ("put", put), ("get", read), ("delete", delete)):
-            yield from self._confirmed(PlannedOperation(op, "/".join(key), value if op == "put" else ""), attempt)
+            yield from self._record_with_retries(
+                PlannedOperation(op, "/".join(key), value if op == "put" else ""), attempt
+            )
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """Return the operation's argument: the new value to write. See :class:`HistoryClient`.

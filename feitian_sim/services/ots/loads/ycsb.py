@@ -30,7 +30,7 @@ from feitian_sim.services.ots.wiring import OtsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, Returned
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 _USER = "ycsb"
 #: Records that are written at once before the first operation.
@@ -111,7 +111,7 @@ class YcsbClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._run()))
+        start = watch_start(self._sim, self.name, "OTS", lambda: self._sim.process(self._run()))
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:

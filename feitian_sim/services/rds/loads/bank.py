@@ -23,7 +23,7 @@ from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.completion import Completion
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, LoadStopping, Returned
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 
 Config = TypeVar("Config", bound=RdsHistoryLoad)
 
@@ -54,7 +54,7 @@ class HistoryClients(ABC, Generic[Config]):
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         cell = self._context.cell(RdsCell)
-        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._start)
+        start = watch_start(self._sim, self.name, f"database {self.config.database}", self._start)
         self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def _start(self) -> None:

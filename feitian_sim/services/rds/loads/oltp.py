@@ -23,7 +23,7 @@ from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
-from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.readiness import watch_start
 from feitian_sim.workloads.traces.account import TraceAccount
 
 _USER = "rds-oltp"
@@ -82,7 +82,7 @@ class OltpClients:
             for reason, rows in sorted(self._account.dropped.items()):
                 self._sim.emit(MixDropped(self.name, reason, rows))
         cell = self._context.cell(RdsCell)
-        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._driver.start)
+        start = watch_start(self._sim, self.name, f"database {self.config.database}", self._driver.start)
         self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def check(self) -> list[str]:

@@ -35,7 +35,7 @@ def _key_of_its_own(patch: Patch, hit: Hit) -> None:
         hit()
         key = self._issuing.signing_key(len(state.keyring.keys))
         epoch = state.revocations.min_epoch(call.subject)
-        capability = self._issuing.renewed(call.subject, key, epoch, self._sim.now)
+        capability = self._issuing.renew(call.subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(call.subject, capability.serial, key.key_id))
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))
 
@@ -44,13 +44,13 @@ def _key_of_its_own(patch: Patch, hit: Hit) -> None:
 
 
 def _no_overlap(patch: Patch, hit: Hit) -> None:
-    rotated = Keyring.rotated
+    rotated = Keyring.with_new_key
 
     def at_once(self: Keyring, key_id: str, public: bytes, at_ns: int, overlap_ns: int) -> Keyring:
         hit()
         return rotated(self, key_id, public, at_ns, 0)
 
-    patch.setattr(Keyring, "rotated", at_once)
+    patch.setattr(Keyring, "with_new_key", at_once)
 
 
 def _modules_let_through(patch: Patch, hit: Hit) -> None:
@@ -91,7 +91,7 @@ def _never_requests_updates(patch: Patch, hit: Hit) -> None:
 
 
 def _renewal_is_tried_once(patch: Patch, hit: Hit) -> None:
-    patch.setattr(Renewal, "_not_renewed", lambda _, error: hit())
+    patch.setattr(Renewal, "_on_renewal_failed", lambda _, error: hit())
 
 
 MUTANTS: tuple[Mutant, ...] = (

@@ -383,7 +383,7 @@ def _end_is_reported_once(patch: Patch, hit: Hit) -> None:
 
 def _silent_machine_is_never_lost(patch: Patch, hit: Hit) -> None:
     def check(self: Machines, now_ns: int) -> None:
-        for index in self._detector.silent(now_ns):
+        for index in self._detector.pop_timed_out(now_ns):
             machine = self._context.machines[index]
             if index in self.unregistered:
                 hit()

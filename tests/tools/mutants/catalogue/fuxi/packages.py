@@ -58,7 +58,7 @@ def _unpacked_at_once(patch: Patch, hit: Hit) -> None:
             # What the Tubo before had started is taken for done.
             hit()
             self._store._unpacked[name] = None
-            self._ended(name, "")
+            self._notify_waiters(name, "")
         else:
             start(self, name, requested_ns)
 

@@ -106,14 +106,14 @@ def _signature_without(field: str) -> Any:
 def _widening_allowed(patch: Patch, hit: Hit) -> None:
     # The package names its function like the module.
     verify = import_module("feitian_sim.zhongkui.verify")
-    widened = verify._widened
+    widened = verify._check_narrowing
 
     def never(link: Capability, above: Capability) -> Any:
         if widened(link, above) is not None:
             hit()
         return None
 
-    patch.setattr(verify, "_widened", never)
+    patch.setattr(verify, "_check_narrowing", never)
 
 
 MUTANTS: tuple[Mutant, ...] = (

@@ -20,12 +20,12 @@ _listed_for_ever = edit(Registration._write, "ephemeral=True", "ephemeral=False"
 
 
 def _found_once(patch: Patch, hit: Hit) -> None:
-    registered = RpcProcesses.registered
+    registered = RpcProcesses.register
 
     def only_once(self: RpcProcesses, owner: Any, server: Any, again: Any) -> Registration:
         return registered(self, owner, server, hit)
 
-    patch.setattr(RpcProcesses, "registered", only_once)
+    patch.setattr(RpcProcesses, "register", only_once)
 
 
 def _list_read_once(patch: Patch, hit: Hit) -> None:

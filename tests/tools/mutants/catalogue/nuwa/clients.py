@@ -19,7 +19,7 @@ _SESSIONS = "scenarios/check/sessions.yaml"
 
 
 def _ended_by_each_answer(patch: Patch, hit: Hit) -> None:
-    ended = NuwaClient._ended
+    ended = NuwaClient._on_operation_answer
 
     def again(self: NuwaClient, requested: Any, server: int, answer: Any) -> None:
         sequence = getattr(requested.message, "sequence", 0)
@@ -28,7 +28,7 @@ def _ended_by_each_answer(patch: Patch, hit: Hit) -> None:
             self._unanswered[sequence] = requested
         ended(self, requested, server, answer)
 
-    patch.setattr(NuwaClient, "_ended", again)
+    patch.setattr(NuwaClient, "_on_operation_answer", again)
 
 
 def _never_requested_again(patch: Patch, hit: Hit) -> None:
@@ -88,9 +88,9 @@ MUTANTS: tuple[Mutant, ...] = (
         "ZooKeeper's lock recipe: list the candidates again after each notification",
         ("NW11",),
         edit(
-            Candidate._candidates_read,
-            "watch=self._step(self.check)",
-            "watch=self._step(lambda _: self._client.read('stat', self._path or '/', self._step(self._first_confirmed)))",
+            Candidate._on_candidates_read,
+            "watch=self._bind_to_check(self.check)",
+            "watch=self._bind_to_check(lambda _: self._client.read('stat', self._path or '/', self._bind_to_check(self._on_first_confirmed)))",
         ),
         _LOCKS,
     ),
@@ -99,7 +99,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a subscription misses deletions",
         "generic",
         ("NW10a",),
-        edit(WatchTable.fired_by, 'change.kind != "children"', 'change.kind in ("created", "changed")'),
+        edit(WatchTable.fire, 'change.kind != "children"', 'change.kind in ("created", "changed")'),
         _WATCHES,
     ),
     _m(
@@ -108,10 +108,10 @@ MUTANTS: tuple[Mutant, ...] = (
         "this simulator had it",
         ("RG5", "G9"),
         edit(
-            Candidate._connected,
+            Candidate._on_connected,
             "if self._check is None and not self.holds:\n        self.check()",
             "if self._path and not self.holds:\n"
-            "        self._client.read('names', self._directory, self._step(self._candidates_read))",
+            "        self._client.read('names', self._directory, self._bind_to_check(self._on_candidates_read))",
         ),
         "scenarios/check/failover.yaml",
         "crash-heavy",

@@ -25,18 +25,18 @@ _WATCHES = "scenarios/check/watches.yaml"
 
 
 def _no_dedupe(patch: Patch, hit: Hit) -> None:
-    known = Session.known
+    known = Session.find_answer
 
     def never(self: Session, sequence: int) -> Answer | None:
         if known(self, sequence) is not None:
             hit()
         return None
 
-    patch.setattr(Session, "known", never)
+    patch.setattr(Session, "find_answer", never)
 
 
 def _retry_as_new(patch: Patch, hit: Hit) -> None:
-    elsewhere = NuwaClient._attached
+    elsewhere = NuwaClient._on_attach_answer
 
     def attached(self: NuwaClient, server: int, sent_ns: int, answer: Answer) -> None:
         for requested in list(self._unanswered.values()):
@@ -49,7 +49,7 @@ def _retry_as_new(patch: Patch, hit: Hit) -> None:
             self._unanswered[self._sequence] = requested
         elsewhere(self, server, sent_ns, answer)
 
-    patch.setattr(NuwaClient, "_attached", attached)
+    patch.setattr(NuwaClient, "_on_attach_answer", attached)
 
 
 def _no_fencing(patch: Patch, hit: Hit) -> None:
@@ -89,18 +89,18 @@ def _answers_overtake_notices(patch: Patch, hit: Hit) -> None:
 
 
 def _change_reported_again(patch: Patch, hit: Hit) -> None:
-    command = NuwaState._command
+    command = NuwaState._apply_once
 
     def applied(self: NuwaState, requested: Any) -> Answer:
         session = self.sessions.get(requested.session)
-        known = session.known(requested.sequence) if session is not None else None
+        known = session.find_answer(requested.sequence) if session is not None else None
         answer = command(self, requested)
         if known is not None and known.ok and isinstance(requested.change, Put):
             hit()
             self.tree.changes.append(Change(requested.change.path, "changed", self.zxid))
         return answer
 
-    patch.setattr(NuwaState, "_command", applied)
+    patch.setattr(NuwaState, "_apply_once", applied)
 
 
 def _watches_lost_on_the_way(patch: Patch, hit: Hit) -> None:
@@ -167,7 +167,7 @@ def _half_the_time(patch: Patch, hit: Hit) -> None:
             (self._last_seen_ns[session] + self._timeouts[session] // 2 for session in self._unconfirmed), default=None
         )
 
-    patch.setattr(SessionExpiry, "overdue", overdue)
+    patch.setattr(SessionExpiry, "pop_expired", overdue)
     patch.setattr(SessionExpiry, "next_due_ns", due)
 
 
@@ -176,7 +176,7 @@ def _never_expired(patch: Patch, hit: Hit) -> None:
         hit()
         return []
 
-    patch.setattr(SessionExpiry, "overdue", overdue)
+    patch.setattr(SessionExpiry, "pop_expired", overdue)
 
     def never_due(self: SessionExpiry) -> int | None:
         hit()
@@ -202,7 +202,7 @@ def _number_given_twice(patch: Patch, hit: Hit) -> None:
         # The next number is counted from the names that are there.
         return f"{path}{len(parent.children):010d}"
 
-    patch.setattr(Tree, "_next_name", next_name)
+    patch.setattr(Tree, "_allocate_name", next_name)
 
 
 def _answers_not_in_snapshots(patch: Patch, hit: Hit) -> None:
@@ -293,7 +293,7 @@ def _attached_by_word_alone(patch: Patch, hit: Hit) -> None:
 
 
 def _watch_of_the_wrong_kind(patch: Patch, hit: Hit) -> None:
-    fired_by = WatchTable.fired_by
+    fired_by = WatchTable.fire
 
     def fired(self: WatchTable, change: Change) -> Any:
         if change.kind == "deleted":
@@ -301,11 +301,11 @@ def _watch_of_the_wrong_kind(patch: Patch, hit: Hit) -> None:
             return []
         return fired_by(self, change)
 
-    patch.setattr(WatchTable, "fired_by", fired)
+    patch.setattr(WatchTable, "fire", fired)
 
 
 def _session_keeps_a_deleted_file(patch: Patch, hit: Hit) -> None:
-    one, end = NuwaState._one, NuwaState._end
+    one, end = NuwaState._apply_change, NuwaState._end
 
     def kept(self: NuwaState, change: Any, session: Any, at_ns: int) -> Any:
         node = self.tree.nodes.get(change.path) if isinstance(change, Delete) else None
@@ -321,7 +321,7 @@ def _session_keeps_a_deleted_file(patch: Patch, hit: Hit) -> None:
             session.ephemerals = {path: None for path in session.ephemerals if path in self.tree.nodes}
         return end(self, command)
 
-    patch.setattr(NuwaState, "_one", kept)
+    patch.setattr(NuwaState, "_apply_change", kept)
     patch.setattr(NuwaState, "_end", by_name)
 
 
@@ -444,7 +444,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a lock request that is cancelled before its file is created leaves the file behind",
         "etcd issue 9715: an abandoned attempt to acquire a mutex leaves a stale lock node, which blocks other sessions",
         expected=(),
-        plant=edit(Candidate._entered, "self._client.delete(answer.value, noop)", "pass"),
+        plant=edit(Candidate._on_file_created, "self._client.delete(answer.value, noop)", "pass"),
         scenario="scenarios/check/locks.yaml",
         origin="blind-1",
         first_result=FirstResult("missed", 816, "locks"),
@@ -454,7 +454,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "a deletion does not update the slot of its directory's last change, so a reconnecting watcher misses it",
         "ZOOKEEPER-3125 and ZOOKEEPER-3145: a stale pzxid after a deletion makes clients miss child watches",
         expected=(),
-        plant=edit(Tree.remove, "self._renamed_in(path, zxid)", 'self.changes.append(Change(parent, "children", zxid))'),
+        plant=edit(
+            Tree.remove,
+            "self._record_children_change(path, zxid)",
+            'self.changes.append(Change(parent, "children", zxid))',
+        ),
         scenario="scenarios/check/watches.yaml",
         origin="blind-1",
         first_result=FirstResult("missed", 909, "watches"),
@@ -483,7 +487,7 @@ MUTANTS: tuple[Mutant, ...] = (
                 "= {}",
             ),
             edit(
-                NuwaState._one,
+                NuwaState._apply_change,
                 "del self.sessions[node.session].ephemerals[change.path]",
                 "self.sessions.get(node.session, session).ephemerals.pop(change.path, None)",
             ),

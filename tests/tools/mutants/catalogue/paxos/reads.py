@@ -71,7 +71,7 @@ def _fresh_reads_anywhere(patch: Patch, hit: Hit) -> None:
 
 
 def _reads_before_the_first_commit(patch: Patch, hit: Hit) -> None:
-    answer_read, fresh_read = NuwaServer._answer_read, NuwaServer._fresh_read
+    answer_read, fresh_read = NuwaServer._answer_read, NuwaServer._on_fresh_read
 
     def is_read_early(server: NuwaServer, call: Any, reply: Callable[[Any], object]) -> bool:
         log, request = server.log, call.message
@@ -94,7 +94,7 @@ def _reads_before_the_first_commit(patch: Patch, hit: Hit) -> None:
             self.beat(now_ns)
 
     patch.setattr(NuwaServer, "_answer_read", of_a_client)
-    patch.setattr(NuwaServer, "_fresh_read", of_a_server)
+    patch.setattr(NuwaServer, "_on_fresh_read", of_a_server)
     patch.setattr(Leadership, "release_reads", release)
 
 

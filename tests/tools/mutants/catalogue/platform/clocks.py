@@ -15,7 +15,7 @@ from tests.tools.mutants.mutant import Hit, Mutant, Patch
 _m = Mutant
 #: Its sessions are so short that a seed sees their silence checked, again and again, while the clocks are wrong.
 _SHORT_SESSIONS = "scenarios/check/watches.yaml"
-_overdue = SessionExpiry.overdue
+_overdue = SessionExpiry.pop_expired
 _expire_silent = NuwaServer._expire_silent
 
 
@@ -55,11 +55,11 @@ def _silence_by_the_time_of_day(patch: Patch, hit: Hit) -> None:
                 hit()
             return _overdue(expiry, now_ns + wrong_ns)
 
-        SessionExpiry.overdue = overdue  # type: ignore[method-assign, assignment]
+        SessionExpiry.pop_expired = overdue  # type: ignore[method-assign, assignment]
         try:
             _expire_silent(self)
         finally:
-            SessionExpiry.overdue = _overdue  # type: ignore[method-assign]
+            SessionExpiry.pop_expired = _overdue  # type: ignore[method-assign]
 
     patch.setattr(NuwaServer, "_expire_silent", expire_silent)
 

@@ -14,7 +14,7 @@ _m = Mutant
 
 
 def _silence_by_the_hosts_clock(patch: Patch, hit: Hit) -> None:
-    overdue = SessionExpiry.overdue
+    overdue = SessionExpiry.pop_expired
 
     def measured(self: SessionExpiry, now_ns: int) -> list[int]:
         hit()
@@ -24,7 +24,7 @@ def _silence_by_the_hosts_clock(patch: Patch, hit: Hit) -> None:
         assert time.monotonic() >= started_s
         return found
 
-    patch.setattr(SessionExpiry, "overdue", measured)
+    patch.setattr(SessionExpiry, "pop_expired", measured)
 
 
 def _pause_by_the_hosts_chance(patch: Patch, hit: Hit) -> None:

@@ -122,7 +122,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN2", "NW8", "NW13"),
         "locks",
-        edit(NuwaState._change, "trial._one(part, trial.sessions[session.number],", "self._one(part, session,"),
+        edit(
+            NuwaState._change,
+            "trial._apply_change(part, trial.sessions[session.number],",
+            "self._apply_change(part, session,",
+        ),
     ),
     _m(
         421,
