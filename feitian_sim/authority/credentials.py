@@ -181,8 +181,8 @@ class CredentialIssuer:
         return self._sign(f"{subject}@{now_ns}", subject, grant, epoch, key)
 
     def _sign(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
-        reported = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
-        return self._emit_signed(Capability(*reported, self.signatures.sign(key, Capability(*reported, b"").body)), key)
+        fields = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
+        return self._emit_signed(Capability(*fields, self.signatures.sign(key, Capability(*fields, b"").body)), key)
 
     # Initial credentials
 

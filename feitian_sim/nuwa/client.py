@@ -548,14 +548,12 @@ class NuwaClient:
             operation.backoff.cancel()
         operation.possible_runs += 1
         operation.connection = connection = self._connection
-        failed_, dropped = (
-            partial(self._on_operation_failed, operation, connection),
-            partial(self._on_answer_dropped, operation),
-        )
+        on_error = partial(self._on_operation_failed, operation, connection)
+        dropped = partial(self._on_answer_dropped, operation)
         done = partial(self._on_operation_answer, operation, connection)
         if isinstance(operation.message, Read):
             done = partial(self._read_here, operation, self._attaches, done)
-        self._call(operation.message, done, failed_, dropped)
+        self._call(operation.message, done, on_error, dropped)
 
     def _read_here(self, operation: PendingOperation, attaches: int, done: Done, answer: Answer) -> None:
         """Deliver a read's answer, or retry if the client has since reconnected and may have missed notifications."""
@@ -673,7 +671,7 @@ class NuwaClient:
         self,
         message: object,
         done: Done,
-        failed_: Callable[[CallError], object],
+        on_error: Callable[[CallError], object],
         dropped: Callable[[], object] = noop,
     ) -> None:
         """Call the server, and delay its answer until all earlier watch notifications have arrived."""
@@ -683,7 +681,7 @@ class NuwaClient:
             self._learn_servers(reply)
             self._delivery.after(reply.events if attaches == self._attaches else 0, partial(done, reply.answer), dropped)
 
-        self._endpoint.call(self._addresses[server], message, self._config.request_deadline, on_reply, failed_)
+        self._endpoint.call(self._addresses[server], message, self._config.request_deadline, on_reply, on_error)
 
     def _on_fired(self, sender: str, fired: Fired) -> None:
         if fired.session != self.session or self.is_over:

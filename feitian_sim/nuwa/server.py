@@ -576,9 +576,9 @@ class NuwaServer:
             else:
                 self._answer_read(call)
 
-    def _await_fresh_state(self, say: Callable[[], object], call: IncomingCall) -> None:
+    def _await_fresh_state(self, then: Callable[[], object], call: IncomingCall) -> None:
         assert self.log is not None
-        self.log.read(say, lambda _: self._reply(call, make_error(self.state.zxid, "no-leader")))
+        self.log.read(then, lambda _: self._reply(call, make_error(self.state.zxid, "no-leader")))
 
     def _on_fresh_read(self, call: IncomingCall) -> None:
         if not self.leads:

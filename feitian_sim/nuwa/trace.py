@@ -19,17 +19,17 @@ def describe_applied(server: int, slot: int, command: Any, answer: Answer) -> Co
     result = "" if answer.value is None else str(answer.value)
     match command:
         case OpenSession():
-            reported = (0, 0, "open", command.nonce, "", -1, False, False)
+            fields = (0, 0, "open", command.nonce, "", -1, False, False)
             session = 0
         case EndSession():
-            reported = (0, 0, "end", "", "expired" if command.expired else "closed", -1, False, False)
+            fields = (0, 0, "end", "", "expired" if command.expired else "closed", -1, False, False)
             session = command.session
         case Command():
-            reported = (command.sequence, command.answered, *_describe_change(command.change))
+            fields = (command.sequence, command.answered, *_describe_change(command.change))
             session = command.session
         case _:
             raise TypeError(f"{type(command).__name__} is no command")
-    return CommandApplied(server, slot, session, *reported, answer.error, result)
+    return CommandApplied(server, slot, session, *fields, answer.error, result)
 
 
 def describe_sent(session: int, sequence: int, change: Change) -> CommandSent:

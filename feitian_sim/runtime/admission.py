@@ -358,7 +358,7 @@ class HandlerAdmission:
     def release(self, call: IncomingCall) -> None:
         """Free a call's thread in a separate event, so that no handler runs inside another that is answering."""
         call.on_answer = None
-        self._endpoint.owner.call_later(0, self._threads.done, self.in_service.pop(call), self.kind_of(call))
+        self._endpoint.owner.call_later(0, self._threads.finish, self.in_service.pop(call), self.kind_of(call))
 
     def _start(self, item: tuple[Handler, IncomingCall]) -> None:
         handler, call = item

@@ -114,8 +114,8 @@ def _check_not_shared(scenario: Scenario, axes: Axes) -> None:
     for key, values in axes.items():
         if assignment := _find_shared(scenario, key, values):
             raise ScenarioError(
-                f"{assignment.origin} sets {format_key_path(assignment.path)}, which is the same for all designs of a table: "
-                "leave out the key, or use `feitian compare`"
+                f"{assignment.origin} sets {format_key_path(assignment.path)}, which is the same for all designs "
+                "of a table: leave out the key, or use `feitian compare`"
             )
 
 

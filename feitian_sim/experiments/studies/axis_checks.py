@@ -68,8 +68,9 @@ def check_overlaps(scenario: Scenario, axes: Mapping[str, Sequence[str]]) -> Non
         for earlier, later in product(assignments[earlier_key], assignments[later_key]):
             if earlier.is_within(later.path) or (has_condition and later.is_within(earlier.path)):
                 raise ScenarioError(
-                    f"{later.origin} sets {format_key_path(later.path)}, and {earlier.origin} sets {format_key_path(earlier.path)}, so a "
-                    "result would not be what its label says: set the key in only one of them"
+                    f"{later.origin} sets {format_key_path(later.path)}, and {earlier.origin} sets "
+                    f"{format_key_path(earlier.path)}, so a result would not be what its label says: "
+                    "set the key in only one of them"
                 )
 
 

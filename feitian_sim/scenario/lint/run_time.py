@@ -53,7 +53,8 @@ def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
         settings = " and ".join(f"{key}: batched" for key in keys)
         remedy = f"the scenario uses nothing that the much faster batched model lacks: set {settings}"
     minutes = float(f"{total_s / 60:.1g}")
-    message = f"its runs may take about {minutes:,.0f} CPU minutes, with the largest part for {format_key_path(largest)}; {remedy}"
+    key = format_key_path(largest)
+    message = f"its runs may take about {minutes:,.0f} CPU minutes, with the largest part for {key}; {remedy}"
     yield partial_scenario.problem(largest, message)
 
 

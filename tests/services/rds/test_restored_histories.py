@@ -20,8 +20,8 @@ _ROWS = [(5, "items", '[["insert", 1, "x"]]', '["x"]')]
 
 def _record(invariant: SerializableBank, database: str, step: Step) -> None:
     time_s, op, argument, result = step
-    invariant._on_invoked(time_s * SECOND, Invoked(invariant._service, "load", "client", time_s, database, op, argument))
-    invariant._on_returned(time_s * SECOND, Returned("load", "client", time_s, "ok", result))
+    invariant._invoked(time_s * SECOND, Invoked(invariant._service, "load", "client", time_s, database, op, argument))
+    invariant._returned(time_s * SECOND, Returned("load", "client", time_s, "ok", result))
 
 
 @pytest.mark.parametrize("database", ["copy", "copy-of-copy"])
