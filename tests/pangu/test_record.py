@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.pangu.batched.record import Record
+from feitian_sim.pangu.record import Record
 
 
 class _Row(Record):

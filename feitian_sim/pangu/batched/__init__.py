@@ -8,7 +8,7 @@ A *group* is the replicas of a chunk, or an erasure-coded stripe; each of its *p
 :mod:`.table` holds the disk of every piece. :mod:`.cell` tracks the hardware: which servers are silent or dead, which
 disks have failed, which pieces are damaged. :mod:`.copies` queues repairs and moves, plans them in batches, and starts
 and ends each copy between simulation events.
-:mod:`.requests` serves requests in compiled code. :mod:`feitian_sim.pangu.loads.batched` draws their arrivals, cuts a
+:mod:`.requests` serves requests in compiled code. :mod:`feitian_sim.pangu.batched.loads` draws their arrivals, cuts a
 run into windows, and lets requests and copies slow each other.
 
 ``make accuracy`` compares it with the explicit model on random scenarios. ``docs/explanation/accuracy.md`` has the

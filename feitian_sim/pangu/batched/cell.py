@@ -26,7 +26,6 @@ from feitian_sim.pangu.batched.facts import DataLost, Placed, Unavailable
 from feitian_sim.pangu.batched.files import BatchedFiles
 from feitian_sim.pangu.batched.job_traffic import JobTraffic
 from feitian_sim.pangu.batched.misplaced_repairs import MisplacedRepairs
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.risk import RiskSeries
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.absences import Absences
@@ -53,6 +52,7 @@ from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.reachability import Reachability
 from feitian_sim.pangu.reads.suspects import STALE_BEATS
 from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.record import Rows
 from feitian_sim.pangu.recovery.inactive_groups import GroupWrites, InactiveGroups, can_block_writes
 from feitian_sim.pangu.scrub_load import charge_scrubbing
 from feitian_sim.runtime.health import Condition

@@ -13,7 +13,6 @@ from feitian_sim.kernel import Fact, Simulation, Unfinished
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, NO_LINK, REPAIR, RESPREAD, UP, LogRow
 from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.state import DELETED, GONE
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.facts import core as facts
@@ -28,6 +27,7 @@ from feitian_sim.pangu.facts.core import (
 )
 from feitian_sim.pangu.facts.moves import Balance, FullestDisk, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
+from feitian_sim.pangu.record import Rows
 from feitian_sim.pangu.recovery.repair_limits import emit_limits
 
 _REASONS = {DRAIN: "drain", BALANCE: "balance", RESPREAD: "misplaced"}

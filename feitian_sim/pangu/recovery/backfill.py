@@ -19,11 +19,11 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.kernel.jit.compiled import compiled, inlined
-from feitian_sim.pangu.batched.record import Record, Rows
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.mixing import mixed
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
+from feitian_sim.pangu.record import Record, Rows
 from feitian_sim.pangu.recovery import map_changes, repair_limits
 from feitian_sim.pangu.recovery.map_changes import MapChanges
 

@@ -10,8 +10,8 @@ Source: Ceph 16, ``PG::on_active_actmap``, ``PG::queue_recovery`` and ``OSD::do_
 
 from __future__ import annotations
 
-from feitian_sim.pangu.batched.record import Record, Rows
 from feitian_sim.pangu.config.cell import RepairConfig
+from feitian_sim.pangu.record import Record, Rows
 
 _MAPS_PER_GROUP = 2
 #: Turns of a backfill that copy nothing: it scans the target, tells it of the end, and gives up its slots. Source: Ceph

@@ -36,25 +36,25 @@ from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import CHUNK_SERVER_ROLE, BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR, RESPREAD, LogRow
 from feitian_sim.pangu.batched.facts import DataLost, Weighted
+from feitian_sim.pangu.batched.loads.disk_latencies import DiskLatencies
+from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
+from feitian_sim.pangu.batched.loads.request_hardware import create_caches, demands, subtract_cache_hits
+from feitian_sim.pangu.batched.loads.request_progress import RequestProgress
+from feitian_sim.pangu.batched.loads.requests import Requests
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, find_fill_shortfalls, find_row_shortfalls
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import laid_out
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
-from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
-from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
-from feitian_sim.pangu.loads.batched.request_hardware import create_caches, demands, subtract_cache_hits
-from feitian_sim.pangu.loads.batched.request_progress import RequestProgress
-from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.record import Rows
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched

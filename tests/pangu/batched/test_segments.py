@@ -11,8 +11,8 @@ import pytest
 
 from feitian_sim.experiments.answer.incident import build_timeline
 from feitian_sim.kernel.jit.compiled import compiling
+from feitian_sim.pangu.batched.loads import request_arrays
 from feitian_sim.pangu.batched.requests import loop, state
-from feitian_sim.pangu.loads.batched import request_arrays
 from feitian_sim.runtime.segment_stats import measure
 from feitian_sim.scenario.platform.requests import requests_of
 from tests.support.pangu.batched_runs import reads, run

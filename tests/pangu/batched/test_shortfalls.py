@@ -19,9 +19,9 @@ from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EventRecorder, ScenarioError
 from feitian_sim.kernel.measures.metric import AtLeast
 from feitian_sim.kernel.measures.shortfall import Shortfall
+from feitian_sim.pangu.batched.loads.request_hardware import RequestHardware
+from feitian_sim.pangu.batched.loads.sample_size import measure_sample_size
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REPAIR_METRICS, REQUEST_BUDGET
-from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
-from feitian_sim.pangu.loads.batched.sample_size import measure_sample_size
 from feitian_sim.report.data.run_data import RunData
 from feitian_sim.report.figures.drawing.gallery import gallery
 from feitian_sim.scenario import build, load_text

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
+from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
 from feitian_sim.scenario import build, load_text
 
 MIXED = """

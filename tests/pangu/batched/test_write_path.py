@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
+from feitian_sim.pangu.batched.loads.request_loads import locate
 from feitian_sim.pangu.dataset import cut
-from feitian_sim.pangu.loads.batched.request_loads import locate
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.pangu.batched_runs import SEEK_S, count, mean_s, reads, run

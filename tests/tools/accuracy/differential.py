@@ -11,8 +11,8 @@ from typing import NamedTuple
 from feitian_sim.fuxi.job.metrics import busy_span_s
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.pangu.batched.loads.request_hardware import demands
 from feitian_sim.pangu.lint.rules import chunk_count
-from feitian_sim.pangu.loads.batched.request_hardware import demands
 from feitian_sim.scenario.lint.batched_limits import left_out, simulated_loads
 from feitian_sim.scenario.model import Scenario
 from tests.tools.accuracy.repair_latency import WITH_CLASSES

@@ -16,9 +16,9 @@ from feitian_sim.fuxi.batched.cell import BatchedFuxi
 from feitian_sim.hardware.network.topology import Topology
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel.measures.shortfall import Shortfall
+from feitian_sim.pangu.batched.loads.requests import Requests
 from feitian_sim.pangu.batched.shortfalls import REPAIR_METRICS
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.wiring import ActiveMaster
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from tests.support import busiest_resource
@@ -255,7 +255,7 @@ def test_an_answer_that_depends_on_the_request_budget_is_found(monkeypatch):
     monkeypatch.setattr(Requests, "_choose_first_segment_ns", lambda _: 10**9)
     monkeypatch.setattr(Requests, "_has_transient", lambda *_: False)
     monkeypatch.setattr(Requests, "find_shortfalls", lambda *_: ())
-    monkeypatch.setattr("feitian_sim.pangu.loads.batched.requests._MAX_OVERRUN", 10**9)
+    monkeypatch.setattr("feitian_sim.pangu.batched.loads.requests._MAX_OVERRUN", 10**9)
     assert any("four times pangu.request_budget" in cause for cause in evaluate(trial_of(CLOSED_LOAD), ["sample-sizes"]))
 
 

@@ -34,7 +34,6 @@ from feitian_sim.pangu.batched.copies.state import (
     TargetSearch,
     TargetServer,
 )
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
@@ -42,6 +41,7 @@ from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.room import compute_headroom
+from feitian_sim.pangu.record import Rows
 from feitian_sim.pangu.recovery import repair_limits
 from feitian_sim.pangu.recovery.backfill import BackfillPlan
 from feitian_sim.pangu.recovery.map_changes import create_map_changes

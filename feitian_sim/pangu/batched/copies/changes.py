@@ -26,9 +26,9 @@ from feitian_sim.pangu.batched.copies.transfers import (
     start_transfer,
     stop_transfer,
 )
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.pieces import group_width, missing_mask, set_place
 from feitian_sim.pangu.batched.table.state import DEAD, PARKED, READABLE, SILENT, Table
+from feitian_sim.pangu.record import Rows
 from feitian_sim.pangu.recovery import repair_limits as limits
 
 #: Slots are divided again when a row's share changes by this factor, which bounds the cost of a repair's last rows.

@@ -16,7 +16,7 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.timing import compute_work_slowdown
 from feitian_sim.kernel.jit.compiled import inlined
 from feitian_sim.pangu.batched.copies.state import Leg, Link
-from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.record import Rows
 
 #: Legs that are visited for the estimate of one leg's end.
 _MAX_WALK = 16

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
-from feitian_sim.pangu.batched.record import Record, Rows
+from feitian_sim.pangu.record import Record, Rows
 from feitian_sim.pangu.recovery.backfill import Backfill, SlotQueue, Step
 from feitian_sim.pangu.recovery.map_changes import MapChanges
 

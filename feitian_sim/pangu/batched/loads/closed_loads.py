@@ -8,11 +8,11 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.batched.loads.request_hardware import RequestHardware, find_queued
+from feitian_sim.pangu.batched.loads.request_loads import BLOCK, RequestSource
+from feitian_sim.pangu.batched.loads.settling import Settling
 from feitian_sim.pangu.batched.requests.clients import start_clients
 from feitian_sim.pangu.batched.requests.state import Traffic
-from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, find_queued
-from feitian_sim.pangu.loads.batched.request_loads import BLOCK, RequestSource
-from feitian_sim.pangu.loads.batched.settling import Settling
 
 #: The rate is measured over about this many requests, which gives an error of 7 %.
 _MEMORY = 200

@@ -13,8 +13,8 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.portable_math import FloatArray, plain_sum
+from feitian_sim.pangu.batched.loads.request_loads import find_step_bytes
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.loads.batched.request_loads import find_step_bytes
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 
 if TYPE_CHECKING:

@@ -8,7 +8,7 @@ from functools import partial
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel.measures.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.loads.batched.requests import Requests
+from feitian_sim.pangu.batched.loads.requests import Requests
 
 #: The request loop catches up at most so often between two inspections, and only if the metric is read.
 _REFRESHES = 5

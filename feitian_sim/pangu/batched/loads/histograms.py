@@ -16,12 +16,12 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import BALANCE, REPAIR
-from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.batched.loads.request_loads import RequestSource
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests import state
 from feitian_sim.pangu.facts.core import AtRisk
 from feitian_sim.pangu.facts.moves import BalancePlanned
-from feitian_sim.pangu.loads.batched.request_loads import RequestSource
+from feitian_sim.pangu.record import Rows
 from feitian_sim.workloads.facts import ArrivalsDropped
 
 #: Bins for each doubling of latency, so that none is wider than 1.6 %.

@@ -13,12 +13,12 @@ from feitian_sim.hardware.network.topology import NIC
 from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.batched.loads.request_loads import BLOCK, count_stripe_chunks, find_step_bytes
 from feitian_sim.pangu.batched.requests import state
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.loads.batched.request_loads import BLOCK, count_stripe_chunks, find_step_bytes
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.pangu.record import Rows
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT_BATCHED
 
 #: Cached locations, and recent repairs, that are remembered. Beyond that, clients learn of repairs sooner.

@@ -24,17 +24,9 @@ from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import HEAD
-from feitian_sim.pangu.batched.requests.copy_list import list_copies
-from feitian_sim.pangu.batched.requests.legs import review_legs
-from feitian_sim.pangu.batched.requests.links import count_flows
-from feitian_sim.pangu.batched.requests.speed_changes import rescale_links
-from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
-from feitian_sim.pangu.batched.table.layout import Layout
-from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
-from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.loads.batched.backlogs import Backlogs
-from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_bytes
-from feitian_sim.pangu.loads.batched.mean_load import (
+from feitian_sim.pangu.batched.loads.backlogs import Backlogs
+from feitian_sim.pangu.batched.loads.disk_costs import DiskCosts, find_synced_bytes
+from feitian_sim.pangu.batched.loads.mean_load import (
     ACCESSES,
     BUSY_NS,
     OPPOSITE_NS,
@@ -44,8 +36,16 @@ from feitian_sim.pangu.loads.batched.mean_load import (
     Demand,
     MeanLoad,
 )
-from feitian_sim.pangu.loads.batched.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
-from feitian_sim.pangu.loads.batched.request_loads import count_stripe_chunks, disk_work
+from feitian_sim.pangu.batched.loads.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
+from feitian_sim.pangu.batched.loads.request_loads import count_stripe_chunks, disk_work
+from feitian_sim.pangu.batched.requests.copy_list import list_copies
+from feitian_sim.pangu.batched.requests.legs import review_legs
+from feitian_sim.pangu.batched.requests.links import count_flows
+from feitian_sim.pangu.batched.requests.speed_changes import rescale_links
+from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
+from feitian_sim.pangu.batched.table.layout import Layout
+from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
+from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.loads.cache_demand import estimate_demand
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.reads.cache_model import SteadyCaches

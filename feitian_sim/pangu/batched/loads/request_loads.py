@@ -12,13 +12,13 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND, Simulation, SizeDistribution, Stream, portable_math
 from feitian_sim.pangu.batched.arrays import Ints
-from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.batched.loads.expiry import Expiry
 from feitian_sim.pangu.batched.requests import state
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
-from feitian_sim.pangu.loads.batched.expiry import Expiry
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
+from feitian_sim.pangu.record import Rows
 from feitian_sim.workloads.paced_config import PoissonArrival
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.rate_curve import RateCurve

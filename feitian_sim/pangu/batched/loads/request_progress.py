@@ -9,10 +9,10 @@ import numpy as np
 
 from feitian_sim.kernel import LATE, Simulation
 from feitian_sim.pangu.batched.arrays import Ints
+from feitian_sim.pangu.batched.loads.request_hardware import RequestHardware
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING
 from feitian_sim.pangu.facts.core import Progress
-from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
 from feitian_sim.runtime.trigger_times import FAULT_CHANGES
 
 

@@ -36,7 +36,20 @@ from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR
-from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.batched.loads.backlogs import Overload
+from feitian_sim.pangu.batched.loads.closed_loads import ClosedLoad
+from feitian_sim.pangu.batched.loads.histograms import Histograms
+from feitian_sim.pangu.batched.loads.mean_load import Demand
+from feitian_sim.pangu.batched.loads.request_hardware import (
+    RequestHardware,
+    create_caches,
+    demands,
+    find_queued,
+    subtract_cache_hits,
+)
+from feitian_sim.pangu.batched.loads.request_loads import BLOCK, Files, OpenLoad
+from feitian_sim.pangu.batched.loads.sample_size import find_small_samples
+from feitian_sim.pangu.batched.loads.skipped_calls import SkippedCalls, find_timeouts_ns
 from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.batched.requests import loop, state, timers
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, UNTESTED_LOAD
@@ -45,22 +58,9 @@ from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.facts.core import BelowMinimum, ClusterFull, Operation, PageCacheUse
-from feitian_sim.pangu.loads.batched.backlogs import Overload
-from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
-from feitian_sim.pangu.loads.batched.histograms import Histograms
-from feitian_sim.pangu.loads.batched.mean_load import Demand
-from feitian_sim.pangu.loads.batched.request_hardware import (
-    RequestHardware,
-    create_caches,
-    demands,
-    find_queued,
-    subtract_cache_hits,
-)
-from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad
-from feitian_sim.pangu.loads.batched.sample_size import find_small_samples
-from feitian_sim.pangu.loads.batched.skipped_calls import SkippedCalls, find_timeouts_ns
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement.policy import full_servers
+from feitian_sim.pangu.record import Rows
 from feitian_sim.runtime.trigger_times import FAULT_CHANGES
 from feitian_sim.workloads.facts import ArrivalsDropped
 from feitian_sim.workloads.rate_curve import rate_curve

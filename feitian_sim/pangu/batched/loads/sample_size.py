@@ -11,9 +11,9 @@ from feitian_sim.kernel.measures.columns import select
 from feitian_sim.kernel.measures.metric import Column, Tables, rows
 from feitian_sim.kernel.measures.request_bins import with_bins
 from feitian_sim.kernel.measures.shortfall import Shortfall
+from feitian_sim.pangu.batched.loads.request_loads import RequestSource
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_TOTALS
 from feitian_sim.pangu.facts.core import Operation
-from feitian_sim.pangu.loads.batched.request_loads import RequestSource
 from feitian_sim.pangu.metrics.core import METRICS
 from feitian_sim.pangu.metrics.periods import RepairRequests
 

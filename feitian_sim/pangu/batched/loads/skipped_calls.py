@@ -11,8 +11,8 @@ import numpy as np
 from feitian_sim.kernel import SECOND, Stream, portable_math
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.loads.mean_load import Demand
 from feitian_sim.pangu.batched.requests.state import Traffic
-from feitian_sim.pangu.loads.batched.mean_load import Demand
 
 
 class SkippedCalls:

@@ -16,5 +16,5 @@ moves its bytes as a flow over links. The rules are those of :mod:`feitian_sim.h
 - :mod:`.clients`: the clients of closed loads.
 - :mod:`.loop`: the life of a request, and the loop itself.
 
-Times are on the loop's own clock, which stands still between windows (:mod:`feitian_sim.pangu.loads.batched.requests`).
+Times are on the loop's own clock, which stands still between windows (:mod:`feitian_sim.pangu.batched.loads.requests`).
 """

@@ -1,6 +1,6 @@
 """The clients of closed loads. Each starts a request when its last one has ended and its pause is over.
 
-Requests are drawn in advance (:mod:`feitian_sim.pangu.loads.batched.closed_loads`), for whichever client is next.
+Requests are drawn in advance (:mod:`feitian_sim.pangu.batched.loads.closed_loads`), for whichever client is next.
 """
 
 from __future__ import annotations

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.requests.choice import (
     choose_nearest,
     choose_to_read,
@@ -66,6 +65,7 @@ from feitian_sim.pangu.batched.requests.timers import age_ns, derive_draw, free_
 from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, find_primary, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import READABLE, Table
 from feitian_sim.pangu.content.stripe_units import count_bytes_before
+from feitian_sim.pangu.record import Rows
 
 #: The rows of the table are prefetched this many arrivals ahead.
 _AHEAD = 8

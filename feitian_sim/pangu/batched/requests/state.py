@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
-from feitian_sim.pangu.batched.record import Record, Rows
+from feitian_sim.pangu.record import Record, Rows
 
 NEVER = 1 << 62
 #: The fair share on a link that is not saturated. Finite, so that it can be multiplied by a weight of 0.

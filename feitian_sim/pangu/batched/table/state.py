@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
-from feitian_sim.pangu.batched.record import Record
+from feitian_sim.pangu.record import Record
 
 #: Groups on a page of the index.
 PAGE = 256
