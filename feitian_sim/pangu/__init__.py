@@ -9,6 +9,46 @@ kinds of processes take part:
   chunk. One master is active; the others stand by.
 - A *chunk server* on each machine (:mod:`.chunkserver`) keeps replicas on its disks.
 
+Map
+---
+
+Pangu has two models, of which the key ``pangu.model`` selects one. To learn how the file system works, read the explicit
+model. Its master, chunk server and client import nothing from :mod:`.batched` or :mod:`.durability`, not even indirectly;
+a contract in ``pyproject.toml`` checks this.
+
+The *explicit model* simulates every process and message:
+
+- :mod:`.master`, :mod:`.chunkserver`, :mod:`.client`: the three kinds of processes.
+- :mod:`.messages`: what they send each other. :mod:`.content`: what stands for the stored bytes.
+- :mod:`.operator`: adds, drains and decommissions servers.
+- :mod:`.wiring`: puts the processes on machines.
+- :mod:`.loads`: the workloads that use the client. The batched model reads the same settings.
+- :mod:`.observer`: what the disks really hold, for metrics and checks. :mod:`.invariants`: the checks.
+
+The *batched model* computes the same repairs and requests on arrays, for petabytes and years:
+
+- :mod:`.batched`: the whole model, with its own loads. Its docstring defines row, lane, leg and step.
+- :mod:`.durability`: estimates of losses that are too rare to simulate, for ``feitian durability``.
+
+*Both models* share the rules and the data:
+
+- :mod:`.placement`: which servers get a chunk. :mod:`.crush`: Ceph's algorithm for that.
+- :mod:`.redundancy`: replication and erasure codes.
+- :mod:`.recovery`: the rules of repair and backfill. :mod:`.rebalance`: which replicas move to emptier servers.
+- :mod:`.reads`: which replica a client reads.
+- :mod:`.reachability`: which servers reach the masters. :mod:`.scrub_load`: the disk time of scrubbing.
+- :mod:`.dataset`: the files that exist at the start. :mod:`.survey`: the risks of their placement, without a simulation.
+- :mod:`.columns`, :mod:`.record`: compact arrays for large tables.
+
+*The rest of the platform* knows Pangu through :mod:`.subsystem`:
+
+- :mod:`.config`: the section ``pangu`` of a scenario. :mod:`.lint`: its checks before a run.
+- :mod:`.facts`: what a run emits. :mod:`.metrics`: what is computed from the facts.
+- :mod:`.diagnostics`, :mod:`.limitations`, :mod:`.load_limits`: the warnings about a run, and what limited its requests.
+
+How the explicit model works
+----------------------------
+
 *Metadata.* The master's state is a deterministic state machine (:mod:`.master.replicated_state`) over the records of a
 replicated log, from which a restarted or newly elected master recovers it. The locations of replicas are in no record:
 chunk servers report them when they register, and from time to time.
@@ -60,12 +100,10 @@ orders temporary copies (:mod:`.master.hot_chunks`, :mod:`.chunkserver.hot_copie
 replicas. Copies that are no longer read are dropped.
 
 *How the code is built.* Decisions are pure: :class:`.master.master.Master` takes requests, answers and times, and
-returns effects (:mod:`.master.effects`). Thin processes act: :mod:`.master.server`, :mod:`.chunkserver.server`,
-:mod:`.client.client`, which :mod:`.wiring` puts on machines. Heartbeats that cannot be missed are elided
-(:mod:`feitian_sim.runtime.heartbeats`); repairs of a whole year run in the batched model (:mod:`.batched`). What
-the disks really hold is in :mod:`.observer.ground_truth`, which only metrics and checks read. To follow one write
-through the code, read :mod:`.client.write_operations`, :mod:`.master.chunk_requests` and :mod:`.chunkserver.primary`,
-in this order.
+returns effects (:mod:`.master.effects`). Thin processes act: :mod:`.master.server`, :mod:`.chunkserver.server` and
+:mod:`.client.client`. Heartbeats that cannot be missed are elided (:mod:`feitian_sim.runtime.heartbeats`). To follow one
+write through the code, read :mod:`.client.write_operations`, :mod:`.master.chunk_requests` and
+:mod:`.chunkserver.primary`, in this order.
 
 Sources: Ghemawat, Gobioff, Leung, "The Google File System", SOSP 2003; Alibaba Cloud help document 35108.
 """

@@ -1,5 +1,7 @@
 """Repairs and moves: their queues, their targets, and the compiled loop that runs them on shared disks and links.
 
+:mod:`feitian_sim.pangu.batched` defines copy, row, lane, leg and step.
+
 In Python:
 
 - :mod:`.scheduler`: the queues, the batches, and when the loop runs.

@@ -1,7 +1,6 @@
 """The records and arrays of the copy loop.
 
-A *copy* repairs or moves one piece of a row of the table. A *lane* is a kind of copy with slots of its own. A *leg* is
-the work of a copy on one *link*, which is a disk, a NIC or a link between switches.
+:mod:`feitian_sim.pangu.batched` defines copy, row, lane, leg, link and step.
 
 A weighted row stands for many real copies (:mod:`..table.weights`). They run in *rounds* of ``parallel`` at once.
 """

@@ -1,7 +1,6 @@
 """The compiled event loop of client requests.
 
-A *request* is a sequence of steps, one for each chunk, stripe or write request. A step consists of parallel *legs*: the
-transfer of one piece, or a write through a pipeline of replicas. A leg queues an *access* at each of its disks, and then
+:mod:`feitian_sim.pangu.batched` defines request, step and leg. A leg queues an *access* at each of its disks, and then
 moves its bytes as a flow over links. The rules are those of :mod:`feitian_sim.hardware`, applied to arrays.
 
 - :mod:`.state`: the records and arrays.
