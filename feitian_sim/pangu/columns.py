@@ -41,7 +41,7 @@ def compact(values: Column) -> Column:
     return constant(minimum, len(values), kind) if minimum == maximum else values.astype(kind)
 
 
-def picked(column: Column, rows: Column) -> Column:
+def pick_rows(column: Column, rows: Column) -> Column:
     """The values of the selected rows (a mask or indices); a constant column stays constant."""
     if column.strides == (0,) and len(column):
         chosen = int(np.count_nonzero(rows)) if rows.dtype == np.bool_ else len(rows)
@@ -49,7 +49,7 @@ def picked(column: Column, rows: Column) -> Column:
     return column[rows]
 
 
-def counted(values: Column, limit: int) -> npt.NDArray[np.int64]:
+def count_values(values: Column, limit: int) -> npt.NDArray[np.int64]:
     """How often each of 0 to ``limit - 1`` occurs in a column or table that holds no other values."""
     counts = np.zeros(limit, dtype=np.int64)
     # np.bincount copies its input to 64 bits; a block's copy stays in the processor's cache.
@@ -58,7 +58,7 @@ def counted(values: Column, limit: int) -> npt.NDArray[np.int64]:
     return counts
 
 
-def summed(values: Column, groups: Column, count: int = 0) -> list[int]:
+def sum_by_group(values: Column, groups: Column, count: int = 0) -> list[int]:
     """The sum of ``values`` for each of at least ``count`` groups; ``groups`` has the group of each row, from 0."""
     if values.strides == (0,) and len(values):
         sums = np.bincount(groups, minlength=count) * values.item(0)
@@ -68,20 +68,20 @@ def summed(values: Column, groups: Column, count: int = 0) -> list[int]:
     return found
 
 
-def written(column: Column, row: int, value: int) -> Column:
+def write_value(column: Column, row: int, value: int) -> Column:
     """Set ``column[row]`` to ``value`` and return the column, copied first if it is read-only or too narrow."""
     try:
         column[row] = value
     except ValueError:
         column = column.copy()
-        return written(column, row, value)
+        return write_value(column, row, value)
     except OverflowError:
         column = column.astype(np.int64)
         column[row] = value
     return column
 
 
-def grown(column: Column, rows: int, value: int = 0) -> Column:
+def grow_column(column: Column, rows: int, value: int = 0) -> Column:
     """A longer copy of a column, for ``rows`` rows plus spare capacity; new rows hold ``value``."""
     # Doubling would leave half of a large table empty.
     longer = max(rows, len(column) + len(column) // 8 + _SPARE_ROWS)

@@ -13,14 +13,20 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.pangu.columns import Column, compact, counted, narrowest
+from feitian_sim.pangu.columns import Column, compact, count_values, narrowest
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.computed import place_by_hash
 from feitian_sim.pangu.placement.disks import disks_by_rank
-from feitian_sim.pangu.placement.initial_fill import deal_to_groups, disk_targets, match_fill, stated_groups
+from feitian_sim.pangu.placement.initial_fill import deal_to_groups, disk_targets, match_fill, weigh_groups_by_fill
 from feitian_sim.pangu.placement.leveling import level
-from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, PlacementPolicy, Servers, chosen_many
+from feitian_sim.pangu.placement.policy import (
+    DISKS_FULL,
+    PlacementImpossible,
+    PlacementPolicy,
+    Servers,
+    place_many_checked,
+)
 from feitian_sim.pangu.placement.shared_layout import choose_dataset_policy
 from feitian_sim.pangu.redundancy import Redundancy
 
@@ -54,7 +60,7 @@ def draw(sim: Simulation, config: DatasetConfig | None, chunk_size_bytes: int, s
     """Generate the dataset's random file sizes; the last is shortened to match the configured total."""
     if config is None:
         return EMPTY
-    return cut(_file_sizes(sim.stream("pangu.dataset"), config), chunk_size_bytes, stripe_chunks)
+    return cut(_draw_file_sizes(sim.stream("pangu.dataset"), config), chunk_size_bytes, stripe_chunks)
 
 
 def cut(sizes: Ints, chunk_size_bytes: int, stripe_chunks: int = 1) -> Dataset:
@@ -94,13 +100,13 @@ def estimate_data_bytes(config: PanguConfig, raw_bytes: float) -> int:
     stripe_bytes = config.chunk_size * scheme.data_count
     full_stripes = np.maximum(sizes // stripe_bytes - 1, 0)
     lengths = cut(sizes - full_stripes * stripe_bytes, config.chunk_size, config.stripe_chunks).lengths
-    pieces = round_up(with_parities(lengths, scheme), config.allocation_unit)
+    pieces = round_up(append_parities(lengths, scheme), config.allocation_unit)
     full_piece_bytes = config.chunk_size + -config.chunk_size % config.allocation_unit
     stored_bytes: int = int(pieces.sum()) + sum(full_stripes.tolist()) * scheme.width * full_piece_bytes
     return max(1, round(raw_bytes * sum(map(int, sizes.tolist())) / stored_bytes))
 
 
-def laid_out(
+def lay_out_dataset(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig, service_files: Ints | None = None
 ) -> tuple[Dataset, Servers | None]:
     """Generate and place the dataset; return it with its servers, int32[rows, width], or None if it is empty.
@@ -119,12 +125,12 @@ def laid_out(
     stream = sim.stream("pangu.placement", "dataset")
     sizes = group_lengths(dataset.lengths, scheme)
     try:
-        return dataset, preloaded(policy, view, config, stream, sizes)
+        return dataset, choose_servers(policy, view, config, stream, sizes)
     except SimulatedError as error:
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 
 
-def preloaded(
+def choose_servers(
     policy: PlacementPolicy, view: ClusterView, config: PanguConfig, stream: Stream, sizes: Ints, first: int = 0
 ) -> Servers:
     """Choose a row of servers for each chunk or stripe of ``sizes``, which are numbered from ``first``.
@@ -133,7 +139,7 @@ def preloaded(
     """
     if (dealt := policy.deal_to_listed_groups(first, len(sizes))) is not None:
         return view.disk_list.server[dealt].astype(np.int32)
-    if (stated := stated_groups(policy, view)) is not None:
+    if (stated := weigh_groups_by_fill(policy, view)) is not None:
         return view.disk_list.server[deal_to_groups(*stated, sizes)].astype(np.int32)
     sizes = round_up(sizes, config.allocation_unit)
     try:
@@ -142,12 +148,12 @@ def preloaded(
             rows = place_by_hash(policy, view, config.scheme.width, sizes, first)
         else:
             placer = choose_dataset_policy(policy, view, config.scheme.width, stream, sizes)
-            rows = chosen_many(placer, view, len(sizes), config.scheme.width, stream, sizes)
+            rows = place_many_checked(placer, view, len(sizes), config.scheme.width, stream, sizes)
     except PlacementImpossible as error:
         empty = view.copy()
         empty.used_bytes[:] = 0
         # This fails too, with the policy's own reason, if servers or racks are missing.
-        chosen_many(deepcopy(policy), empty, 1, config.scheme.width, stream, np.ones(1, dtype=np.int64))
+        place_many_checked(deepcopy(policy), empty, 1, config.scheme.width, stream, np.ones(1, dtype=np.int64))
         if (
             config.has_rebalancer
             and (even := _place_evenly(policy, view, config.scheme.width, stream, sizes)) is not None
@@ -174,7 +180,7 @@ def _fit_whole_pieces(policy: PlacementPolicy, view: ClusterView, rows: Servers,
     if (reduced.used_bytes + added_bytes <= view.capacity_bytes).all():
         return rows
     try:
-        return chosen_many(policy, reduced, len(rows), rows.shape[1], stream, sizes)
+        return place_many_checked(policy, reduced, len(rows), rows.shape[1], stream, sizes)
     except PlacementImpossible:
         # Small pieces may still fit into the remainders.
         return rows
@@ -184,7 +190,7 @@ def _place_evenly(policy: PlacementPolicy, view: ClusterView, width: int, stream
     """Place rows that fit only because a rebalancer has made room while they were written. None if they still do not."""
     empty = view.copy()
     empty.used_bytes[:] = 0
-    rows = chosen_many(policy, empty, len(sizes), width, stream, np.ones_like(sizes))
+    rows = place_many_checked(policy, empty, len(sizes), width, stream, np.ones_like(sizes))
     even = view.copy()
     even.initial_bytes = view.capacity_bytes.copy()
     match_fill(policy, even, rows, sizes, stream)
@@ -203,10 +209,10 @@ def explain_overfull(view: ClusterView, config: PanguConfig, server: str = "") -
     )
 
 
-def preloaded_disks(
+def choose_disks(
     policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes: Ints, first: int = 0
 ) -> Servers | None:
-    """Return the disk, within its server, of each piece that :func:`preloaded` placed; ``first`` numbers its first row.
+    """Return the disk, within its server, of each piece that :func:`choose_servers` placed; ``first`` numbers its first row.
 
     That is the disk of its placement group, or one that gives each disk its stated fill. The server chooses where the
     result is -1, and everywhere if it is None.
@@ -214,17 +220,17 @@ def preloaded_disks(
     listed = view.disk_list
     if (dealt := policy.deal_to_listed_groups(first, len(sizes))) is not None:
         return listed.index[dealt]
-    if (stated := stated_groups(policy, view)) is not None:
+    if (stated := weigh_groups_by_fill(policy, view)) is not None:
         return listed.index[deal_to_groups(*stated, sizes)]
     if listed.initial_bytes is None:
         return policy.group_disks(view, rows, first)
-    disks, weights = dealt_disks(view, rows, None, shares_servers=True), sizes.astype(np.float64)
+    disks, weights = assign_piece_disks(view, rows, None, shares_servers=True), sizes.astype(np.float64)
     level(disks, weights, disk_targets(view, disks, weights), view.alive[listed.server], listed.server)
     return listed.index[disks]
 
 
 def find_groups(policy: PlacementPolicy, view: ClusterView, rows: Servers, given: Servers) -> Column | None:
-    """Return the placement group of each row, or -1, if the policy backfills. ``given``: of :func:`preloaded_disks`."""
+    """Return the placement group of each row, or -1, if the policy backfills. ``given``: of :func:`choose_disks`."""
     if (group_map := policy.create_group_map()) is None:
         return None
     first_disk = np.searchsorted(view.disk_list.server, np.arange(view.count)).astype(np.int32)
@@ -236,15 +242,15 @@ def find_groups(policy: PlacementPolicy, view: ClusterView, rows: Servers, given
     return groups
 
 
-def dealt_disks(view: ClusterView, rows: Servers, given: Servers | None, *, shares_servers: bool) -> Servers:
+def assign_piece_disks(view: ClusterView, rows: Servers, given: Servers | None, *, shares_servers: bool) -> Servers:
     """Return the disk of each piece in ``view.disk_list``, as the models assign them if all fit.
 
-    ``given`` comes from :func:`preloaded_disks`. ``shares_servers``: whether a row may name a server twice.
+    ``given`` comes from :func:`choose_disks`. ``shares_servers``: whether a row may name a server twice.
     """
     listed, disks = view.disk_list, np.empty(rows.shape, dtype=np.int32)
     first = np.searchsorted(listed.server, np.arange(view.count + 1))
     if given is None or given.min() < 0:
-        for server, pieces in enumerate(by_server(rows.reshape(-1, 1), view.count)):
+        for server, pieces in enumerate(list_chunks_by_server(rows.reshape(-1, 1), view.count)):
             capacities = listed.capacity_bytes[first[server] : first[server + 1]].tolist()
             stripes = pieces // rows.shape[1] if shares_servers else None
             disks.reshape(-1)[pieces] = first[server] + disks_by_rank(server, np.arange(len(pieces)), capacities, stripes)
@@ -260,12 +266,12 @@ def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme:
         policy.seed_hashes(sim.stream("pangu.placement", "", "hashes"))
 
 
-def by_server(placed: Servers, server_count: int) -> deque[Column]:
+def list_chunks_by_server(placed: Servers, server_count: int) -> deque[Column]:
     """Invert ``placed``, a row of servers per chunk, into a sorted array of chunks per server.
 
     Sorts in blocks, since sorting all replicas at once would take three times the memory of the tables.
     """
-    held = deque(np.empty(count, np.int32) for count in counted(placed, server_count).tolist())
+    held = deque(np.empty(count, np.int32) for count in count_values(placed, server_count).tolist())
     filled = [0] * server_count
     # A key is a server and a row of the block. Sorting keys is several times faster than a stable argsort of servers.
     kind = np.promote_types(np.uint32, np.min_scalar_type(server_count * _BLOCK_ROWS))
@@ -292,14 +298,14 @@ def group_lengths(lengths: Column, scheme: Redundancy) -> Ints:
     return np.maximum.reduceat(lengths, np.arange(0, len(lengths), scheme.data_count)).astype(np.int64)
 
 
-def with_parities(lengths: Column, code: Redundancy) -> Column:
+def append_parities(lengths: Column, code: Redundancy) -> Column:
     """Return the lengths of the data chunks followed by the lengths of all parities, stripe by stripe."""
     parities = np.repeat(group_lengths(lengths, code), code.width - code.data_count)
     return compact(np.concatenate([lengths, parities]))
 
 
-def by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers:
-    """Flatten the stripes' servers into one column, in the order of :func:`with_parities`.
+def flatten_by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers:
+    """Flatten the stripes' servers into one column, in the order of :func:`append_parities`.
 
     ``chunks``: the number of data chunks.
     """
@@ -313,7 +319,7 @@ def piece_lengths(lengths: Column, code: Redundancy) -> Column:
     return np.hstack([data, np.repeat(data.max(axis=1, keepdims=True), code.width - code.data_count, axis=1)])
 
 
-def _file_sizes(stream: Stream, config: DatasetConfig) -> Ints:
+def _draw_file_sizes(stream: Stream, config: DatasetConfig) -> Ints:
     drawn = np.zeros(0, dtype=np.int64)
     missing = config.bytes
     while missing > 0:

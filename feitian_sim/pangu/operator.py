@@ -85,7 +85,7 @@ class Operator:
     def _renew_replicas(self, request: SetReplicas, period_ns: int, done: Callable[[str], object] = noop) -> None:
         owner = self._endpoint.owner
 
-        def answered(answer: Done | Failed) -> None:
+        def on_answer(answer: Done | Failed) -> None:
             error = answer.reason if isinstance(answer, Failed) and answer.final else ""
             done(error)
             if not error and (isinstance(answer, Failed) or request.count > self._config.replicas):
@@ -93,7 +93,7 @@ class Operator:
 
         call = partial(self._finder.call, request, self._deadline_ns)
         send_until_answered(
-            owner, call, self._retry_ns, answered, is_needed=lambda: self._replica_requests[request.path] is request
+            owner, call, self._retry_ns, on_answer, is_needed=lambda: self._replica_requests[request.path] is request
         )
 
     def order(self, machines: Sequence[Machine], action: Action, done: Callable[[Machine], object] | None = None) -> None:
@@ -110,12 +110,12 @@ class Operator:
         for machine in machines:
             self._sim.trace(CommandIssued, f"{machine.name} in Pangu", action)
         call = partial(self._finder.call, order, self._deadline_ns)
-        self._commands.submit(call, partial(self._answered, order, done), partial(self._denied, order, done))
+        self._commands.submit(call, partial(self._on_answer, order, done), partial(self._on_denied, order, done))
 
-    def _denied(self, order: ChangeMembership, done: Callable[[Machine], object] | None, error: CallError) -> None:
-        self._answered(order, done, MembershipChanged(tuple((server, error.text) for server in order.servers)))
+    def _on_denied(self, order: ChangeMembership, done: Callable[[Machine], object] | None, error: CallError) -> None:
+        self._on_answer(order, done, MembershipChanged(tuple((server, error.text) for server in order.servers)))
 
-    def _answered(
+    def _on_answer(
         self, order: ChangeMembership, done: Callable[[Machine], object] | None, answer: MembershipChanged
     ) -> None:
         for number in self._ordered.pop(order.token, ()):
@@ -134,7 +134,7 @@ class Operator:
                 continue
             elif done is not None:
                 self._leaving[server] = order.token
-                self._await_empty(server, order.token, partial(self._emptied, done=done))
+                self._await_empty(server, order.token, partial(self._on_server_emptied, done=done))
                 continue
             if done is not None:
                 done(machine)
@@ -142,7 +142,7 @@ class Operator:
     def _await_empty(self, server: int, token: str, then: Callable[[int, str], object]) -> None:
         owner = self._endpoint.owner
 
-        def answered(answer: object) -> None:
+        def on_answer(answer: object) -> None:
             if isinstance(answer, Done):
                 owner.call_later(self._linger_ns, then, server, token)
 
@@ -150,12 +150,12 @@ class Operator:
             owner,
             partial(self._finder.call, AwaitRetirement(server), _AWAIT_NS),
             self._retry_ns,
-            answered,
+            on_answer,
             on_denied=lambda _: None,
             is_needed=lambda: self._leaving.get(server) == token,
         )
 
-    def _emptied(self, server: int, token: str, done: Callable[[Machine], object]) -> None:
+    def _on_server_emptied(self, server: int, token: str, done: Callable[[Machine], object]) -> None:
         if self._leaving.get(server) == token:
             del self._leaving[server]
             done(self._machines[server])

@@ -22,7 +22,7 @@ from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, CHUNK_SERVER
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.progress import ProgressMeter
-from feitian_sim.pangu.columns import Column, constant, counted, picked
+from feitian_sim.pangu.columns import Column, constant, count_values, pick_rows
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.content.extents import Extent, dataset_extents
 from feitian_sim.pangu.facts.core import MOVE, REPAIR, REPAIR_READ
@@ -133,7 +133,7 @@ class PanguCell:
         self.acknowledged = AcknowledgedWrites(self._dataset_extents)
         self._election = context.election(SERVICE, ELECTION, config.election.session)
         quorums = context.quorums[MASTER_ROLE]
-        self.masters = Masters(self._master_servers(context.machines(MASTER_ROLE), quorums), quorums)
+        self.masters = Masters(self._create_master_servers(context.machines(MASTER_ROLE), quorums), quorums)
         self._usage = UsageMonitor(datacenter, self.masters)
         self._repair_limits = RepairLimitMonitor(datacenter, self.masters, config)
         self.disk_use = DiskUse(datacenter.machines, config)
@@ -143,7 +143,7 @@ class PanguCell:
         self.heartbeats = Heartbeats(sim, times, self._active_master, context.machines(MASTER_ROLE), elide=beat.elide)
         datacenter.on_change(self.heartbeats.review)
         #: The cell's processes, the masters first.
-        self.daemons: list[Daemon] = self._hosted()
+        self.daemons: list[Daemon] = self._create_daemons()
         self.risk: RiskObserver = RiskObserver(
             datacenter,
             self.local_replicas,
@@ -157,7 +157,7 @@ class PanguCell:
             sim=sim,
             local_replicas=self.local_replicas,
             masters=self.masters,
-            snapshot=self._snapshot,
+            snapshot=self._build_initial_state,
             acknowledged=self.acknowledged,
             disk_use=self.disk_use,
             risk=self.risk,
@@ -180,7 +180,7 @@ class PanguCell:
             disks = [disk for machine in datacenter.machines for disk in machine.disks]
             charge_scrubbing(sim, disks, config.scrub.every, lambda: [disk.used_bytes for disk in disks])
         context.daemons += self.daemons
-        context.leaders[MASTER_ROLE] = self._leading_machine
+        context.leaders[MASTER_ROLE] = self._get_leader_name
         context.at_inspection.append(self._emit_status)
         context.at_inspection.append(self.truth.emit_damage)
         context.at_end += [self.truth.emit_chunks, self.truth.emit_masters]
@@ -208,7 +208,7 @@ class PanguCell:
                     server, is_open = f"{CHUNK_SERVER_ROLE} on {machine.name}", bool(view.accepting[machine.index])
                     yield Condition(server, "takes no new replicas", is_open, (machine.name,), code="server-excluded")
 
-    def _leading_machine(self) -> str | None:
+    def _get_leader_name(self) -> str | None:
         machine = self.masters.machine
         return machine.name if machine is not None else None
 
@@ -216,7 +216,7 @@ class PanguCell:
         self._repair_limits.update()
         self._usage.update()
 
-    def _master_servers(self, machines: Sequence[Machine], quorums: Quorums) -> list[MasterServer]:
+    def _create_master_servers(self, machines: Sequence[Machine], quorums: Quorums) -> list[MasterServer]:
         """Create one master server per machine, all members of the same replicated log."""
         config, datacenter = self._config, self._datacenter
         addresses = {number: f"tcp://{machine.name}:{MASTER_PORT}" for number, machine in enumerate(machines)}
@@ -224,10 +224,10 @@ class PanguCell:
         parts = MasterContext(
             config=config,
             group=self._group,
-            origin=self._snapshot,
+            origin=self._build_initial_state,
             preloaded_chunks=lambda: self._dataset.chunk_count,
             preloaded_files=lambda: len(self._dataset.file_sizes),
-            core_of=self._core,
+            core_of=self._create_master,
             address_of=self.address_of,
             election=self._election,
             identities=self._identities,
@@ -240,7 +240,7 @@ class PanguCell:
             for number, machine in enumerate(machines)
         ]
 
-    def _hosted(self) -> list[Daemon]:
+    def _create_daemons(self) -> list[Daemon]:
         daemons = [server.daemon for server in self.masters.servers]
         for replicas in self.local_replicas.values():
             server = ChunkServer(
@@ -268,11 +268,11 @@ class PanguCell:
 
     def _preload(self) -> None:
         """Place the dataset and start every process."""
-        everywhere = self._view()
+        everywhere = self._build_view()
         everywhere.alive[:] = [machine.up and not machine.is_bare for machine in self._datacenter.machines]
         self._absent = tuple(machine.index for machine in self._datacenter.machines if not machine.up)
         everywhere.joins_later[list(self._absent)] = True
-        self._dataset, placed = datasets.laid_out(
+        self._dataset, placed = datasets.lay_out_dataset(
             self._sim, everywhere, self._stripe_policy, self._config, self._service_files
         )
         code, lengths = self._config.code, self._dataset.lengths
@@ -283,15 +283,18 @@ class PanguCell:
         self._remapping = Remapping.create(policies, everywhere)
         if placed is not None:
             groups, sizes = placed, datasets.group_lengths(lengths, self._config.scheme)
-            disks = datasets.preloaded_disks(self._stripe_policy, everywhere, placed, sizes)
+            disks = datasets.choose_disks(self._stripe_policy, everywhere, placed, sizes)
             del sizes
             if disks is not None:
                 self._dataset_groups = datasets.find_groups(self._stripe_policy, everywhere, placed, disks)
             if code is None and self._config.client.via_primary:
                 self._dataset_servers = placed
             if code is not None:
-                disks = None if disks is None else datasets.by_chunk(disks, len(lengths), code)
-                placed, lengths = datasets.by_chunk(groups, len(lengths), code), datasets.with_parities(lengths, code)
+                disks = None if disks is None else datasets.flatten_by_chunk(disks, len(lengths), code)
+                placed, lengths = (
+                    datasets.flatten_by_chunk(groups, len(lengths), code),
+                    datasets.append_parities(lengths, code),
+                )
             self._fill(placed, lengths, disks)
             self._survey(everywhere, groups)
         if self._config.page_cache:
@@ -305,7 +308,7 @@ class PanguCell:
             core.adopt([replicas.used_bytes for replicas in self.local_replicas.values()], everywhere.alive.tolist())
             if placed is not None:
                 core.context.locations.load(placed)
-                self._placements.preloaded(core.context)
+                self._placements.on_preloaded(core.context)
         if placed is not None:
             self.truth.load()
         self._active_master.catch_up()
@@ -316,24 +319,24 @@ class PanguCell:
 
     def _fill(self, placed: Servers, chunk_lengths: Column, given_disks: Servers | None) -> None:
         """Store the preloaded replicas on their servers' disks. ``given_disks`` has the shape of ``placed``."""
-        held = datasets.by_server(placed, len(self.local_replicas))
+        held = datasets.list_chunks_by_server(placed, len(self.local_replicas))
         rule, stripes = self._stripe_policy.rule, None
         if self._config.code is not None and rule is not None and rule.machine > 1:
             table = StripeTable(self._config.code)
             table.load(self._dataset.chunk_count)
             numbers = np.arange(table.count, dtype=np.int32).repeat(table.code.width).reshape(table.count, -1)
-            stripes = datasets.by_chunk(numbers, self._dataset.chunk_count, table.code)[:, 0].astype(np.int64)
+            stripes = datasets.flatten_by_chunk(numbers, self._dataset.chunk_count, table.code)[:, 0].astype(np.int64)
             for replicas in self.local_replicas.values():
                 replicas.preloaded_stripe = table.preloaded_members
         # Looking lengths up misses the processor's cache for each replica, so servers with only full chunks do not.
         full = int(chunk_lengths.max())
-        has_short = counted(placed[chunk_lengths != full], len(held)).tolist()
+        has_short = count_values(placed[chunk_lengths != full], len(held)).tolist()
         try:
             for server, replicas in enumerate(self.local_replicas.values()):
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
                 disks = None if given_disks is None else given_disks[chunks][placed[chunks] == server].astype(np.int64)
-                lengths = picked(chunk_lengths, chunks) if has_short[server] else constant(full, len(chunks), np.int64)
+                lengths = pick_rows(chunk_lengths, chunks) if has_short[server] else constant(full, len(chunks), np.int64)
                 replicas.fill(chunks, lengths, disks, None if stripes is None else stripes[chunks])
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
@@ -348,7 +351,7 @@ class PanguCell:
         for surveyed in found.facts():
             self._sim.facts.emit(surveyed)
 
-    def _snapshot(self) -> MasterState:
+    def _build_initial_state(self) -> MasterState:
         """The master's state before the first record of its log: the dataset's files and chunks."""
         state = MasterState(self._config.code)
         for server in self._absent:
@@ -358,11 +361,11 @@ class PanguCell:
             state.load_dataset(self._dataset.chunks_per_file, self._dataset.lengths, of_services)
         return state
 
-    def _core(self, config: PanguConfig, state: MasterState, incarnation: int, now_ns: int) -> Master:
+    def _create_master(self, config: PanguConfig, state: MasterState, incarnation: int, now_ns: int) -> Master:
         state.before_change = self.risk.before_change
         stream = self._sim.stream
         streams = (stream("pangu.placement"), stream("pangu.placement", "", "repair"), stream("pangu.rebalance"))
-        view = self._view()
+        view = self._build_view()
         core = Master(
             config=config,
             view=view,
@@ -381,10 +384,10 @@ class PanguCell:
         )
         core.context.repair.plan = self._repair_plan
         if self._placements.is_active:
-            core.context.on_placed = partial(self._placements.placed, core.context)
+            core.context.on_placed = partial(self._placements.on_placed, core.context)
         return core
 
-    def _view(self) -> ClusterView:
+    def _build_view(self) -> ClusterView:
         machines = self._datacenter.machines
         view = ClusterView.of(machines, [replicas.capacity_bytes for replicas in self.local_replicas.values()])
         view.copy_limit = self._config.full_at.copies
@@ -413,14 +416,14 @@ class PanguCell:
         """Start a client on ``machine``; ``load`` labels its operations and ``traffic_class`` its transfers."""
         port = _FIRST_CLIENT_PORT + self._clients
         self._clients += 1
-        return self._client(self._sim.owner(f"pangu.client.{name}"), machine, port, name, load, traffic_class)
+        return self._create_client(self._sim.owner(f"pangu.client.{name}"), machine, port, name, load, traffic_class)
 
     def client_of(self, owner: Owner, machine: Machine, name: str, traffic_class: TrafficClass = "normal") -> PanguClient:
         """Create a client that runs inside the process ``owner`` and dies with it. ``name`` must never be reused."""
         self._inner_clients += 1
-        return self._client(owner, machine, _FIRST_INNER_PORT + self._inner_clients, name, "", traffic_class)
+        return self._create_client(owner, machine, _FIRST_INNER_PORT + self._inner_clients, name, "", traffic_class)
 
-    def _client(
+    def _create_client(
         self, owner: Owner, machine: Machine, port: int, name: str, load: str, traffic_class: TrafficClass
     ) -> PanguClient:
         endpoint = self._kuafu.endpoint(owner, machine, port, self._identities.user(name))

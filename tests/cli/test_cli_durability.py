@@ -57,7 +57,7 @@ def answer(cell: Path, capsys: pytest.CaptureFixture[str]):
 def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: Path):
     findings = LossEstimator(load(cell, LIKELY, runs=130)).verdict().findings
     # Either replica fails, and the other one within the two days.
-    exact = Estimate.exact(500 * 2 * 0.7 * 0.7 * 2 / 365.25).widened(0.03)
+    exact = Estimate.exact(500 * 2 * 0.7 * 0.7 * 2 / 365.25).widen(0.03)
     for finding in findings.values():
         assert not finding.refused
         assert finding.losses.groups.error_ratio < 0.12

@@ -74,7 +74,7 @@ def test_a_replica_that_missed_the_end_of_its_chunk_but_no_byte_of_it_is_good_wh
     assert [row["stale"] for row in harness.table("pangu.server_returned")] == [0]
     assert victim in harness.holders(chunk)
     assert len(harness.chunks("/log")) == 2
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
 
 
 def test_a_lost_disk_is_repaired_without_waiting_for_silence():
@@ -152,7 +152,7 @@ def test_a_master_that_dies_under_load_forgets_nothing_that_it_acknowledged(seed
     harness.do(*(load(client, number) for number, client in enumerate(clients)))
     harness.settle(3)
     assert len(harness.table("pangu.master_ready")) == 4
-    acknowledged_files = harness.cell.truth.acknowledged_files()
+    acknowledged_files = harness.cell.truth.count_acknowledged_files()
     assert acknowledged_files.files > 18
     assert (acknowledged_files.lost_metadata, acknowledged_files.lost_bytes) == (0, 0)
     assert harness.table("pangu.client_paused")

@@ -7,7 +7,7 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.placement import POLICIES, placement_from
-from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, chosen
+from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, place_checked
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.placement.spread import under_rule
 from feitian_sim.scenario import build, load_text
@@ -52,12 +52,12 @@ def test_a_failed_placement_names_its_cause(kind, has_rule):
     policy.prepare(view, 3, stream)
     view.used_bytes[2:] = view.capacity_bytes[2:]
     with pytest.raises(PlacementImpossible, match=f"^{DISKS_FULL}: 7 of 9 servers"):
-        chosen(policy, view, 3, stream, size_bytes=1)
+        place_checked(policy, view, 3, stream, size_bytes=1)
     with pytest.raises(PlacementImpossible, match=f"^{DISKS_FULL}"):
-        chosen(policy, view, 1, stream, existing=(0, 1), size_bytes=1)
+        place_checked(policy, view, 1, stream, existing=(0, 1), size_bytes=1)
     view.alive[:] = np.isin(np.arange(9), (0, 3))
     with pytest.raises(PlacementImpossible, match=f"^(?!{DISKS_FULL})"):
-        chosen(policy, view, 3, stream, size_bytes=1)
+        place_checked(policy, view, 3, stream, size_bytes=1)
 
 
 def accepts(kind, scheme):

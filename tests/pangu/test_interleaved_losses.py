@@ -48,7 +48,7 @@ def test_all_counts_of_a_code_agree(code: Redundancy):
     masks = np.arange(1 << code.width)
     for scheme in (code, code.interleaved):
         lost = np.array([len(scheme.list_lost(mask)) for mask in masks.tolist()])
-        assert scheme.lost_counts(masks).tolist() == lost.tolist()
+        assert scheme.count_lost(masks).tolist() == lost.tolist()
         for count in range(scheme.fewest_fatal, scheme.width + 1):
             mean = lost[(np.bitwise_count(masks) == count) & (lost > 0)].mean()
             assert scheme.mean_chunks_lost(count) == pytest.approx(mean)

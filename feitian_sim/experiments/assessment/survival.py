@@ -14,7 +14,7 @@ from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.levels import Disks, Service, levels_of
-from feitian_sim.pangu.survey.survey import assign_disks, made_layout
+from feitian_sim.pangu.survey.survey import assign_disks, make_layout
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.design_rows import RACK_LEVELS
 from feitian_sim.scenario.plugins.loader import blaming
@@ -64,7 +64,7 @@ def _place_all_chunks(loaded: Loaded, run: int) -> tuple[Layout, Disks, Placemen
     view.joins_later[:] = ~view.alive
     policy = with_spread(loaded.create_policy("pangu.placement"), config, view, config.scheme)
     policy = loaded.create_policy("pangu.rebalance").placement(policy)
-    layout, _ = made_layout(sim, view, policy, config)
+    layout, _ = make_layout(sim, view, policy, config)
     return layout, assign_disks(layout, policy), policy
 
 

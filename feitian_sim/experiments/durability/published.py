@@ -32,7 +32,7 @@ class Estimated:
 
 
 def _colliding_pairs(layout: Layout) -> float:
-    counts = np.unique(layout.encoded(np.sort(layout.rows, axis=1)), return_counts=True)[1]
+    counts = np.unique(layout.encode_sets(np.sort(layout.rows, axis=1)), return_counts=True)[1]
     return float((counts * (counts - 1) // 2).sum())
 
 

@@ -69,7 +69,7 @@ LOSS_METRICS = tuple(figure.name for figure in OF_LOSSES)
 
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Estimate]:
     """Return the nines and the lost bytes by name. If no loss is possible, the nines are infinite."""
-    lost = (losses.size_bytes * (YEAR_S / horizon_s)).capped(data_bytes)
+    lost = (losses.size_bytes * (YEAR_S / horizon_s)).cap_at(data_bytes)
     nines = falling(lost, lambda size: max(0.0, -math.log10(size / data_bytes)))
     return {"durability.nines": nines, "durability.lost_bytes": lost}
 

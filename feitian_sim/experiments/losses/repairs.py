@@ -169,7 +169,7 @@ class RepairEstimator:
 def _average_probes(values: Sequence[float]) -> Estimate:
     if len(values) > 1:
         return average_runs(values)
-    return replace(Estimate.exact(values[0]).widened(2 * ERROR_OF_ONE), effective=1.0)
+    return replace(Estimate.exact(values[0]).widen(2 * ERROR_OF_ONE), effective=1.0)
 
 
 def _divide_waits_s(sample: _Sample) -> Floats:

@@ -156,7 +156,7 @@ def _has_no_place(cell: BatchedCell) -> bool:
 def _can_keep_rule(cell: BatchedCell) -> bool:
     if cell.spread_rule is None:
         return True
-    working_disks = cell.table.by_server(np.append(cell.scheduler.copies.room_bytes > 0, 0)) * cell.view.alive
+    working_disks = cell.table.sum_by_server(np.append(cell.scheduler.copies.room_bytes > 0, 0)) * cell.view.alive
     return cell.spread_rule.room(cell.view, working_disks, cell.table.scheme.width) >= cell.table.scheme.width
 
 

@@ -156,7 +156,7 @@ class BatchedCell:
             if config.codes_on_write or not config.scheme.is_code:
                 self.ingest.draw_groups = partial(self._draw_groups, backfills)
                 self.ingest.on_grouped = partial(self._note_grouped, self._absences)
-        self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
+        self._latent = LatentDamage(sim, config.scrub, table, self._on_damage_scrubbed)
         if config.scrub is not None:
             charge_scrubbing(sim, self.disks, config.scrub.every, lambda: table.arrays.used_bytes[:-1])
         #: The times of the servers' heartbeats.
@@ -204,10 +204,10 @@ class BatchedCell:
         self._copied = -1
         # The part of each disk's used space in the hardware that is the table's. Jobs and journals have their own.
         self._booked_bytes = [0] * len(self.disks)
-        self.daemons = self._hosted()
+        self.daemons = self._create_daemons()
         sim.emit(Placed(layout.files, layout.chunks, layout.data_bytes, table.group_count))
 
-    def _hosted(self) -> list[Daemon]:
+    def _create_daemons(self) -> list[Daemon]:
         numbers = {disk.name: number for number, disk in enumerate(self.disks)}
         destroy = self._note_destroyed
         for number, disk in enumerate(self.disks):
@@ -216,7 +216,7 @@ class BatchedCell:
             self._set_state(server, DEAD)
         self._update_filled()
         self.scheduler.after_run.append(self._update_filled)
-        self._sim.facts.subscribe(DiskReplaced, lambda _, reported: self._later(self._note_room, numbers[reported.disk]))
+        self._sim.facts.subscribe(DiskReplaced, lambda _, reported: self._defer(self._note_room, numbers[reported.disk]))
         self._datacenter.on_change(self._note_machine)
         daemons = [
             Daemon(machine, f"chunkserver@{machine.name}", CHUNK_SERVER_ROLE, partial(self._boot, machine))
@@ -268,7 +268,7 @@ class BatchedCell:
         """Request that machines be added, drained or decommissioned."""
         self.balancing.wake()
         self._has_gained |= action == "add"
-        self._later(self.drains.order, machines, action)
+        self._defer(self.drains.order, machines, action)
 
     def delete(self, groups: Numbers) -> None:
         """Delete written chunks or stripes. Those with a running copy or unreported damage wait for a later call."""
@@ -389,17 +389,17 @@ class BatchedCell:
 
     def _note_destroyed(self, disk: int, group: int | None) -> None:
         if group is not None:
-            self._later(self._damage, disk, group)
+            self._defer(self._damage, disk, group)
             return
         self._booked_bytes[disk] = 0
-        self._later(self._lose_disk, disk)
+        self._defer(self._lose_disk, disk)
         for callback in self.on_disk_lost:
             callback(self.disks[disk].machine.index)
 
-    def _scrubbed(self, disk: int, group: int) -> None:
-        self._later(self._found, disk, group, "")
+    def _on_damage_scrubbed(self, disk: int, group: int) -> None:
+        self._defer(self._on_damage_found, disk, group, "")
 
-    def _later(self, step: Callable[..., object], *args: object) -> None:
+    def _defer(self, step: Callable[..., object], *args: object) -> None:
         self._steps.append(partial(step, *args))
         self._settle_soon()
 
@@ -427,7 +427,7 @@ class BatchedCell:
         self.scheduler.copies.progress.is_paused = bool(self._election_count or self._unregistered)
         if len(self._latent) and self.scheduler.open_count:
             for disk, group in self._latent.take_queued().tolist():
-                self._found(disk, group, "repair")
+                self._on_damage_found(disk, group, "repair")
         self._blocked = None
         self._plan_review(self._sim.now)
         self._emit_losses()
@@ -498,7 +498,7 @@ class BatchedCell:
         if working and working[0] is not self._candidates[0]:
             self._unregistered = list(self.silent)
             self._election_count += 1
-            self._sim.timer(self._election_ns, self._later, self._end_election)
+            self._sim.timer(self._election_ns, self._defer, self._end_election)
         self._candidates = working + [master for master in self._candidates if master not in working]
         self.scheduler.copies.progress.leader = self.leader.index
 
@@ -563,7 +563,7 @@ class BatchedCell:
         machine = self._datacenter.machines[server]
         if beat.detects_exit and machine.up and not self.daemons[server].alive and self._reachability.reaches(machine):
             due_ns = now_ns
-        self.silent[server] = now_ns, self._sim.timer(due_ns - now_ns, self._later, self._declare_dead, server)
+        self.silent[server] = now_ns, self._sim.timer(due_ns - now_ns, self._defer, self._declare_dead, server)
 
     def _declare_dead(self, server: int) -> None:
         if self.silent.pop(server, None) is None:
@@ -574,7 +574,7 @@ class BatchedCell:
         if self._absences is not None:
             self._absences.note_dead(server)
             if self.active_pieces and self._config.repair.delay and (self.scheduler.has_clients or self.jobs is not None):
-                self._sim.call_later(self._config.repair.delay, self._later, self._mark_out, self._absences, server)
+                self._sim.call_later(self._config.repair.delay, self._defer, self._mark_out, self._absences, server)
         latent = self._latent.take_on(self.table.disks_of(server))
         groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], self.table.weigh(groups)))
@@ -590,7 +590,7 @@ class BatchedCell:
             self.silent.pop(server)[1].cancel()
         elif server not in self._out:
             self.scheduler.cancel_delays(server)
-            self._reported_missing -= self.table.held_by(server)
+            self._reported_missing -= self.table.count_pieces_on(server)
             if self.respreading:
                 self.respreading.note(self.table.on_server(server))
         if server in self._out:
@@ -598,7 +598,7 @@ class BatchedCell:
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
             return
         lacking = [] if self._absences is None else self._take_back(self._absences, server)
-        self._sim.emit(ServerReturned(name, self.table.held_by(server), 0, 0))
+        self._sim.emit(ServerReturned(name, self.table.count_pieces_on(server), 0, 0))
         self._register(server)
         self._end_delays(lacking)
 
@@ -688,7 +688,7 @@ class BatchedCell:
             self.scheduler.add(new)
         return int(new[0])
 
-    def _found(self, disk: int, group: int, by: str) -> None:
+    def _on_damage_found(self, disk: int, group: int, by: str) -> None:
         machine = self.disks[disk].machine
         self.damage_found_ns[group] = self._sim.now
         self._sim.emit(CorruptionFound(machine.name, group, by or machine.name))

@@ -48,7 +48,7 @@ def unavailable_s(tables: Tables) -> float | None:
     return AtLeast(total_s) if changes["groups"][-1] else total_s
 
 
-def simulated_ratio(tables: Tables) -> float | None:
+def compute_simulated_ratio(tables: Tables) -> float | None:
     """Return the share of the time with requests that was simulated request by request; None without requests."""
     if not tables.count(_WINDOW):
         return None
@@ -60,7 +60,7 @@ def simulated_ratio(tables: Tables) -> float | None:
     return min(1.0, simulated_s / float(until_s.max() - from_s.min()))
 
 
-def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
+def _define_audit_metric(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
     def compute(tables: Tables) -> float | None:
         amount = tables.last(_AUDIT, column)
         return repair_total(amount, tables) if of_repair and amount is not None else amount
@@ -100,7 +100,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         f"Time in which the requests of loads were simulated one by one ({_WINDOW}), over the time from the first "
         "request to the last. For the rest, the nearest window stands in, so percentiles are weighted by time.",
-        simulated_ratio,
+        compute_simulated_ratio,
         label="time simulated request by request",
         category="share",
     ),
@@ -124,18 +124,18 @@ METRICS: tuple[Metric, ...] = (
         label="groups unaccounted for",
         category="balance",
     ),
-    _audited(
+    _define_audit_metric(
         "destroyed_bytes",
         "redundancy destroyed",
         "Bytes of the pieces on disks and machines that failed for good, and of damaged pieces",
     ),
-    _audited(
+    _define_audit_metric(
         "rebuilt_bytes",
         "destroyed pieces rebuilt",
         "The part of pangu.repaired_bytes that took the place of destroyed pieces, or completed degraded writes",
         of_repair=True,
     ),
-    _audited(
+    _define_audit_metric(
         "replaced_bytes",
         "offline pieces replaced",
         "The part of pangu.repaired_bytes that took the place of pieces that still existed, on servers that were "
@@ -143,7 +143,7 @@ METRICS: tuple[Metric, ...] = (
         of_repair=True,
     ),
     replace(
-        _audited(
+        _define_audit_metric(
             "cross_rack_bytes",
             "cross-rack repair traffic",
             "Bytes that repairs read from other racks, each counted once and without the traffic of clients",

@@ -48,6 +48,6 @@ class MisplacedRepairs:
 
     def _locate(self, groups: Ints) -> tuple[Ints, Ints]:
         groups = groups[self._table.arrays.states[groups] != DELETED]
-        holders, details = self._scheduler.described(groups.astype(np.int32), np.full(len(groups), -2))
+        holders, details = self._scheduler.describe_rows(groups.astype(np.int32), np.full(len(groups), -2))
         is_whole = details[:, 0] == self._table.scheme.width
         return holders[is_whole], self._table.weights_of(groups[is_whole])

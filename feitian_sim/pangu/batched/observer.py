@@ -64,7 +64,7 @@ class Observer:
     def _sample(self) -> None:
         emit = self._sim.emit
         cell = self._cell
-        by_missing = cell.table.by_missing().tolist()
+        by_missing = cell.table.count_by_missing().tolist()
         lost = cell.table.counts.lost_groups
         for missing, groups in enumerate(by_missing):
             emit(Redundancy(missing, groups))
@@ -105,7 +105,7 @@ class Observer:
         view = self._cell.view
         members = view.alive & cell.scheduler.accepting & (view.capacity_bytes > 0)
         if members.any():
-            used_bytes = cell.table.by_server(cell.table.arrays.used_bytes)
+            used_bytes = cell.table.sum_by_server(cell.table.arrays.used_bytes)
             self._sim.emit(Balance.of(used_bytes[members], view.capacity_bytes[members]))
 
     def _account(self) -> None:
@@ -134,14 +134,14 @@ class Observer:
 
     def _emit_unfinished(self) -> None:
         is_undetected = bool(self._cell.silent or self._cell.unreported) and self._cell.table.is_at_risk
-        for entry in with_open_traffic(self._unfinished(), self._sim.now if is_undetected else None):
+        for entry in with_open_traffic(self._list_unfinished(), self._sim.now if is_undetected else None):
             self._sim.emit(entry)
 
-    def _unfinished(self) -> Iterator[Unfinished]:
+    def _list_unfinished(self) -> Iterator[Unfinished]:
         cell = self._cell
         for since_ns, _ in cell.silent.values():
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
-        yield from cell.drains.unfinished()
+        yield from cell.drains.list_unfinished()
         for since_ns, count in cell.scheduler.open_repairs():
             yield Unfinished(Repair.kind, "", "", since_ns, count)
         table = cell.table.arrays

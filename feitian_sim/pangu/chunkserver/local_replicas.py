@@ -17,7 +17,7 @@ from feitian_sim.kernel import noop
 from feitian_sim.pangu.chunkserver.page_cache import PageCaches
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
-from feitian_sim.pangu.columns import constant, summed
+from feitian_sim.pangu.columns import constant, sum_by_group
 from feitian_sim.pangu.config.cell import FullAtConfig
 from feitian_sim.pangu.content.blocks import BlockTable
 from feitian_sim.pangu.content.extents import Extent, checksum, overwritten, total_bytes, unwritten
@@ -359,7 +359,7 @@ class LocalReplicas:
         disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes)
         if given_disks is not None:
             disks = np.where(given_disks < 0, disks, given_disks)
-        by_disk = summed(lengths, disks, len(self.machine.disks))
+        by_disk = sum_by_group(lengths, disks, len(self.machine.disks))
         overfull = [disk for disk, taken in zip(self.machine.disks, by_disk, strict=False) if taken > disk.free_bytes]
         if overfull:
             fits = np.ones(len(chunks), dtype=np.bool_)
@@ -372,7 +372,7 @@ class LocalReplicas:
                 disks = repacked
             else:
                 raise DiskFull(f"the disks are full on {self.machine.name}: {int(lengths.sum())} bytes do not fit")
-            by_disk = summed(lengths, disks)
+            by_disk = sum_by_group(lengths, disks)
         self.store.add_rows(chunks, constant(1, len(chunks), np.int8), data_lengths, disks)
         for index, taken in enumerate(by_disk):
             if taken:

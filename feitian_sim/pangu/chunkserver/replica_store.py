@@ -16,7 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import noop
-from feitian_sim.pangu.columns import Column, compact, narrowest, picked, written
+from feitian_sim.pangu.columns import Column, compact, narrowest, pick_rows, write_value
 from feitian_sim.pangu.content.blocks import BlockTable
 from feitian_sim.pangu.content.extents import Extent, checksum, dataset_extents, extended_checksum, rotten, total_bytes
 from feitian_sim.pangu.content.stored_extents import StoredExtents
@@ -218,7 +218,7 @@ class ReplicaStore:
         row = self._row(chunk)
         assert row is not None, f"there is no replica of chunk {chunk} here"
         before = int(self._disks[row])
-        self._disks = written(self._disks, row, disk)
+        self._disks = write_value(self._disks, row, disk)
         return int(self._lengths[row]), before
 
     def extend(
@@ -305,15 +305,15 @@ class ReplicaStore:
         row = parts[0] if len(parts) == 1 else _row(*(np.concatenate(columns) for columns in zip(*parts, strict=True)))
         if (row[0][1:] < row[0][:-1]).any():
             order = np.argsort(row[0], kind="stable")
-            row = row[0][order], picked(row[1], order), picked(row[2], order), row[3][order]
+            row = row[0][order], pick_rows(row[1], order), pick_rows(row[2], order), row[3][order]
         self._chunks, self._versions, self._lengths, self._disks = row
         self._last = int(self._chunks[-1]) if len(self._chunks) else -1
 
     def _keep(self, rows: npt.NDArray[np.bool_]) -> None:
         self.rows_revision += 1
         self._chunks = self._chunks[rows]
-        self._versions = picked(self._versions, rows)
-        self._lengths = picked(self._lengths, rows)
+        self._versions = pick_rows(self._versions, rows)
+        self._lengths = pick_rows(self._lengths, rows)
         self._disks = self._disks[rows]
         self._last = int(self._chunks[-1]) if len(self._chunks) else -1
 

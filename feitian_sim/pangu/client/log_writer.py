@@ -99,7 +99,7 @@ class LogWriter:
         self._chunk_size_bytes = config.chunk_size
         # As of GFS's record appends, so that the end of a chunk wastes little (section 3.3).
         self._largest_bytes = config.chunk_size // 4
-        self._needed = config.log_file.needed(config.replicas)
+        self._needed = config.log_file.count_needed_replicas(config.replicas)
         self._appends = 0
         # The chunk, the addresses of its replicas, and what to call when one of them does not answer.
         self._chunk = ChunkCreated(-1, 0, (), 0)

@@ -46,7 +46,7 @@ class ReadOperations:
         self._name = name
         self._cache_ttl_ns = config.client.location_cache_ttl
         # Read quorum of an open chunk: among this many replicas, one has everything that was acknowledged.
-        self._replicas_of_open = config.replicas - config.log_file.needed(config.replicas) + 1
+        self._replicas_of_open = config.replicas - config.log_file.count_needed_replicas(config.replicas) + 1
         self._is_striped = config.codes_on_write
         self._via_primary = config.client.via_primary
         self._unit_bytes = config.stripe_unit_bytes

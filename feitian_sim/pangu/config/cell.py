@@ -528,7 +528,7 @@ class LogFileConfig(StrictModel):
         "chunk without it; in time units; default 300ms. Source: dfs.datanode.slow.io.warning.threshold.ms of HDFS.",
     )
 
-    def needed(self, replicas: int) -> int:
+    def count_needed_replicas(self, replicas: int) -> int:
         """The number of replicas that must have an append before it is acknowledged."""
         return {"all": replicas, "majority": replicas // 2 + 1, "first": 1}[self.acknowledged_by]
 

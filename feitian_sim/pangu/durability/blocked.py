@@ -100,7 +100,7 @@ class Absence:
         """The mean downtime in seconds."""
         return float((self.seconds * self.shares).sum())
 
-    def pending(self, times_s: Floats, horizon_s: float) -> Floats:
+    def estimate_pending(self, times_s: Floats, horizon_s: float) -> Floats:
         """For each time, the expected number of failures in one failure domain that have not yet been recovered."""
         source = self.source
 
@@ -136,7 +136,7 @@ class BlockedRepair:
     @property
     def unblocked_waits(self) -> Waits:
         """The repair times to use when estimating losses while there is no server shortage."""
-        return self._without_servers() if self._spares.is_tight else self._waits
+        return self._zero_server_waits() if self._spares.is_tight else self._waits
 
     @property
     def blocked_ratio(self) -> float:
@@ -147,7 +147,7 @@ class BlockedRepair:
     def replacement_ratio(self) -> float:
         """The share of the absence of a lost piece that precedes the replacement; the rest is the refill."""
         replacing_s = absent_s = 0.0
-        for absence in self._absences(for_any_group=False):
+        for absence in self._list_absences(for_any_group=False):
             source = absence.source
             if source.effect == "loss" and (self._spares.takes_servers(source) or self._are_disks_blocked):
                 replacing_s += source.expected_failures * min(source.mean_replace_s, absence.mean_s)
@@ -179,8 +179,8 @@ class BlockedRepair:
                 if self._spares.is_shared:
                     raise Degenerate("repairs may wait for a replacement, and servers hold several pieces of a stripe")
                 own = stream.child(f"deficit {deficit} of {fatal}")
-                table, scale = self._punctured(deficit, fatal, own)
-                found = estimator(table, sources, self._blocked_waits(numbers, table.scheme), own)
+                table, scale = self._build_punctured_table(deficit, fatal, own)
+                found = estimator(table, sources, self._build_blocked_waits(numbers, table.scheme), own)
                 together = found.groups.value / found.incidents.value if found.incidents.value else 1.0
                 any_fatal = 1.0 if share >= 1 else 1 - portable_math.power(1 - share, max(together, 1.0))
                 # In a full cluster the table still has the spare servers, each of which would cause incidents of its own.
@@ -192,7 +192,7 @@ class BlockedRepair:
                 weight = each_group * share * scale
                 chunks = scheme.mean_chunks_lost(fatal) / table.scheme.mean_chunks_lost(fatal - deficit)
                 blocked = Losses(incidents, hazard, found.groups * weight, found.size_bytes * (weight * chunks))
-                total += blocked.widened(MODEL_ERROR)
+                total += blocked.widen(MODEL_ERROR)
         for source in self._sources:
             if source.times_s and source.effect != "outage":
                 times_s = np.array(source.times_s[:: -(-len(source.times_s) // _TIMES)])
@@ -208,7 +208,7 @@ class BlockedRepair:
         shortage of ``deficit`` servers lasted the whole horizon. The loss of a further server ends the period.
         """
         spares, rate, out_s = self._spares, 0.0, 0.0
-        for absence in self._absences(for_any_group=True):
+        for absence in self._list_absences(for_any_group=True):
             source = absence.source
             if source.effect == "loss" and spares.takes_servers(source):
                 injections = float(source.injections.sum()) * len(source.sizes)
@@ -222,7 +222,7 @@ class BlockedRepair:
 
     # The cluster at a deficit
 
-    def _without_servers(self) -> Waits:
+    def _zero_server_waits(self) -> Waits:
         """Return the repair times, zeroed for lost servers because the server-shortage model covers those."""
         quantiles = self._waits.quantiles_s.copy()
         for source, levels in zip(self._sources, quantiles, strict=True):
@@ -238,9 +238,9 @@ class BlockedRepair:
         has_several = spares.disks[spares.servers] > 1
         return bool((has_several & (spares.spare_disks[spares.servers] == 0)).any())
 
-    def _blocked_waits(self, numbers: list[int], scheme: Redundancy) -> Waits:
+    def _build_blocked_waits(self, numbers: list[int], scheme: Redundancy) -> Waits:
         """Return the repair times during a server shortage, for the sources at the indexes ``numbers``."""
-        waits = self._without_servers()
+        waits = self._zero_server_waits()
         is_full = self._are_disks_blocked or self._spares.needed > self._table.scheme.width
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
             if is_full and source.replace_s is not None and not self._spares.takes_servers(source):
@@ -260,10 +260,10 @@ class BlockedRepair:
                 by_disk += (source.member >= 0) * float(source.injections.sum())
         return np.bincount(self._spares.server_of, weights=by_disk) / np.maximum(self._spares.disks, 1)
 
-    def _likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
+    def _sort_likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
         return servers[np.lexsort((stream.uniforms(len(servers)), -self._injections_by_server[servers].round(12)))]
 
-    def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
+    def _build_punctured_table(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
         """Build a placement table of the redundancy groups that are missing ``deficit`` replicas or fragments.
 
         Returns the table, which omits the missing ones, and a scale factor for its group count.
@@ -274,12 +274,12 @@ class BlockedRepair:
             # Repairs have brought every group to the same servers. Groups that shared their disks still do.
             ranks = np.unique(row_hashes(disks), return_inverse=True)[1]
             columns = []
-            for server in self._likeliest_first(spares.servers, stream)[-width:].tolist():
+            for server in self._sort_likeliest_first(spares.servers, stream)[-width:].tolist():
                 own = np.flatnonzero(spares.server_of == server)
                 columns.append(own[disks_by_rank(server, ranks, spares.disk_bytes[own].tolist())])
             disks = np.stack(columns, axis=1)
         servers = spares.server_of[disks]
-        is_out = np.isin(servers, self._likeliest_first(servers[stream.integer(table.rows)], stream)[:deficit])
+        is_out = np.isin(servers, self._sort_likeliest_first(servers[stream.integer(table.rows)], stream)[:deficit])
         rows = is_out.sum(axis=1) == deficit
         left = disks[rows][~is_out[rows]].reshape(-1, width - deficit)
         expected = table.groups * math.comb(width, deficit) / math.comb(spares.needed, deficit)
@@ -296,7 +296,7 @@ class BlockedRepair:
         The first counts a server as out until all its data is restored, the second until one given fragment is restored.
         """
         ends_s = [np.linspace(0.0, self._horizon_s, _TIMES + 1)]
-        for absence in self._absences(for_any_group=True):
+        for absence in self._list_absences(for_any_group=True):
             if len(times_s := np.array(absence.source.times_s)) <= _TIMES:
                 ends_s += [times_s, times_s + absence.mean_s]
         edges_s = np.unique(np.minimum(np.concatenate(ends_s), self._horizon_s))
@@ -306,7 +306,7 @@ class BlockedRepair:
             return last, last
         return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
 
-    def _absences(self, *, for_any_group: bool) -> Iterator[Absence]:
+    def _list_absences(self, *, for_any_group: bool) -> Iterator[Absence]:
         """Yield the distribution of downtime for each failure source that takes servers or disks out of service.
 
         ``for_any_group``: a server is out until all its data is restored, rather than one given replica or fragment.
@@ -336,8 +336,8 @@ class BlockedRepair:
         out, lost, down = np.ones((len(times_s), 1)), np.zeros(len(times_s)), np.zeros(len(times_s))
         # Sources that fail single servers or disks: the affected servers, and the probability of being out.
         singles: list[tuple[npt.NDArray[np.bool_], Floats, bool]] = []
-        for absence in self._absences(for_any_group=for_any_group):
-            source, pending = absence.source, absence.pending(times_s, self._horizon_s)
+        for absence in self._list_absences(for_any_group=for_any_group):
+            source, pending = absence.source, absence.estimate_pending(times_s, self._horizon_s)
             chance = np.minimum(pending, 1.0) if source.times_s else 1 - portable_math.exps(-np.minimum(pending, 700.0))
             members, mean = source.member[first_disks], np.zeros(len(times_s))
             if not spares.takes_servers(source):
@@ -359,7 +359,7 @@ class BlockedRepair:
                 each = source.chance if source.taken is None else 1.0
                 domain = chance[:, np.newaxis] * binomial(np.array([each]), size)
                 domain[:, 0] += 1 - chance
-                out = _sum(out, _repeated(domain, domains))
+                out = _sum(out, _convolve_repeatedly(domain, domains))
                 mean += chance * each * size * domains
             lost, down = (lost + mean, down) if source.effect == "loss" else (lost, down + mean)
         if singles:
@@ -392,7 +392,7 @@ def thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
     """Yield (n, probability that the n-th lost fragment is the first to lose data); one pair for MDS codes."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
-        fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)
+        fatal = scheme.count_fatal_sets(count) / math.comb(scheme.width, count)
         yield count, fatal - before
         before = fatal
 
@@ -408,14 +408,14 @@ def _sum(first: Floats, second: Floats) -> Floats:
     return total[:, : np.flatnonzero(total.max(axis=0) > _TINY)[-1] + 1]
 
 
-def _repeated(distribution: Floats, times: int) -> Floats:
+def _convolve_repeatedly(distribution: Floats, times: int) -> Floats:
     """The distribution of the sum of ``times`` independent counts."""
     if not times:
         return np.ones((len(distribution), 1))
-    half = _repeated(distribution, times // 2)
+    half = _convolve_repeatedly(distribution, times // 2)
     return _sum(_sum(half, half), distribution) if times % 2 else _sum(half, half)
 
 
 def binomial(chance: Floats, trials: int) -> Floats:
     """The distribution of the number of successes, for each probability in ``chance``."""
-    return _repeated(np.stack([1 - chance, chance], axis=1), trials)
+    return _convolve_repeatedly(np.stack([1 - chance, chance], axis=1), trials)

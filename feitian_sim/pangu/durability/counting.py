@@ -22,7 +22,7 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, portable_math
 from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Floats, Losses, hazard_of
-from feitian_sim.pangu.durability.incidents import Episode, failed_disks, incidents_per_group
+from feitian_sim.pangu.durability.incidents import Episode, incidents_per_group, mask_failed_disks
 from feitian_sim.pangu.durability.sources import BINS, Source
 from feitian_sim.pangu.durability.table import SETS_AT_ONCE, PieceTable
 from feitian_sim.pangu.durability.waits import Waits
@@ -39,7 +39,7 @@ _POINTS, _SHORTEST = 8192, 1e-9
 _NUMERICAL = 1e-3
 
 
-def counted_losses(
+def estimate_by_counting(
     table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float, stream: Stream
 ) -> tuple[Losses, list[str]]:
     """Estimate data loss within a horizon with the counting method; also describe any causes that it omits.
@@ -59,7 +59,7 @@ def counted_losses(
             hazard = hazard_of(each.incidents, injections) if source.times_s else each.incidents * injections
             total += Losses(each.incidents * injections, hazard, each.groups * injections, each.size_bytes * injections)
     if single:
-        total += _overlaps(
+        total += _estimate_overlaps(
             table,
             [sources.index(single_source) for single_source in single],
             sources,
@@ -99,7 +99,9 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
         return None
     scheme = table.scheme
     counts = range(scheme.fewest_fatal, scheme.width + 1)
-    chances = np.array([scheme.fatal_sets(count) * _exactly(source, count, scheme.width) for count in counts])
+    chances = np.array(
+        [scheme.count_fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
+    )
     if not chances.any():
         return Losses()
     groups = Estimate.exact(table.groups * float(chances.sum()))
@@ -109,10 +111,10 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     def draw() -> Episode:
         group = stream.integer(table.rows)
         count = counts[int(np.searchsorted(sums, stream.uniform() * sums[-1]))]
-        members = source.member[table.disks[group]][_fatal_first(scheme, count, stream)]
-        return Episode(group, (), (source, source.completed(members[:count], members[count:], stream)))
+        members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)]
+        return Episode(group, (), (source, source.draw_all_failed(members[:count], members[count:], stream)))
 
-    incidents = (groups * incidents_per_group(table, draw, precision)).capped(1.0)
+    incidents = (groups * incidents_per_group(table, draw, precision)).cap_at(1.0)
     return Losses(incidents, hazard_of(incidents), groups, Estimate.exact(table.groups * chunks * table.mean_length))
 
 
@@ -125,10 +127,10 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
     sums = np.zeros(3)
     for first in range(0, len(injections), SETS_AT_ONCE):
         some = injections[first : first + SETS_AT_ONCE]
-        failed = failed_disks(table, [[(source, members)] for members, _ in some])
+        failed = mask_failed_disks(table, [[(source, members)] for members, _ in some])
         chance = np.array([chance for _, chance in some])
-        sets, groups = table.destroyed(failed)
-        sizes = table.lengths[groups] * table.scheme.lost_counts(table.missing(failed, sets, groups)).astype(np.int64)
+        sets, groups = table.find_destroyed(failed)
+        sizes = table.lengths[groups] * table.scheme.count_lost(table.mask_missing(failed, sets, groups)).astype(np.int64)
         sums += [
             chance[np.unique(sets)].sum(),
             table.weight * chance[sets].sum(),
@@ -138,14 +140,14 @@ def _lookup_result(table: PieceTable, source: Source, taken: Ints, ways: list[in
     return Losses(incidents, hazard_of(incidents), Estimate.exact(float(sums[1])), Estimate.exact(float(sums[2])))
 
 
-def _exactly(source: Source, count: int, width: int) -> float:
+def _compute_exact_hit_chance(source: Source, count: int, width: int) -> float:
     """Return the probability that, of ``width`` given devices, an event fails exactly ``count`` chosen ones."""
     checked = np.arange(width)
     chances = source.next_chance(np.zeros(width, dtype=np.int64), checked, np.minimum(checked, count))
     return float(math.prod(np.where(checked < count, chances, 1 - chances).tolist()))
 
 
-def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
+def _draw_fatal_order(scheme: Redundancy, count: int, stream: Stream) -> Ints:
     """Return a random permutation of the fragments in which losing the first ``count`` loses data."""
     while True:
         order = stream.permutation(scheme.width)
@@ -156,7 +158,7 @@ def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
 # --- overlaps -------------------------------------------------------------------------------------
 
 
-def _overlaps(
+def _estimate_overlaps(
     table: PieceTable, numbers: list[int], sources: Sequence[Source], waits: Waits, horizon_s: float, precision: float,
     stream: Stream,
 ) -> Losses:  # fmt: skip
@@ -174,19 +176,19 @@ def _overlaps(
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         # Orderings of ``count`` pieces in which the last one makes the set fatal.
-        already = scheme.fatal_sets(count - 1) * (scheme.width - count + 1)
-        orders = (scheme.fatal_sets(count) * count - already) * math.factorial(count - 1)
+        already = scheme.count_fatal_sets(count - 1) * (scheme.width - count + 1)
+        orders = (scheme.count_fatal_sets(count) * count - already) * math.factorial(count - 1)
         for injections, repeat in zip(rates, repeats.tolist(), strict=True):
             each = exposure * injections / bin_s
             found = orders * repeat * bin_s * table.groups * integral.of(each, pieces / pieces.sum(), count)
             groups += found
             chunks += found * scheme.mean_chunks_lost(count)
-            missing = max(missing, integral.missing_ratio(each))
+            missing = max(missing, integral.compute_missing_ratio(each))
     next_order = scheme.width * scheme.fewest_fatal * missing
     if next_order > _NEXT_ORDER:
         raise Degenerate(f"a piece is missing {missing:.1%} of the time, which is too often for a sum of rare overlaps")
     lost, size_bytes = (
-        Estimate(*bounds.tolist()).widened(next_order + _NUMERICAL) for bounds in (groups, chunks * table.mean_length)
+        Estimate(*bounds.tolist()).widen(next_order + _NUMERICAL) for bounds in (groups, chunks * table.mean_length)
     )
     incidents = lost * _incidents_per_overlap(table, own, waits, precision, stream)
     return Losses(incidents, incidents, lost, size_bytes)
@@ -203,7 +205,7 @@ class _OverlapIntegral:
         ages_s, self._widths = (ends[1:] + ends[:-1]) / 2, np.diff(ends)
         #: The probability that a repair still waits: [levels, sources, ages].
         waiting = np.array(
-            [[waits.outlasting(number, 1 + at, ages_s) for number in numbers] for at in range(max(1, levels))]
+            [[waits.compute_pending_chance(number, 1 + at, ages_s) for number in numbers] for at in range(max(1, levels))]
         )
         if waits.is_serial:
             waiting[1:] = 1.0
@@ -230,7 +232,7 @@ class _OverlapIntegral:
             found.append(whole * float(pick(kinds.sum(axis=1))))
         return np.array(found)
 
-    def missing_ratio(self, rates: Floats) -> float:
+    def compute_missing_ratio(self, rates: Floats) -> float:
         """The fraction of time for which a replica or fragment on the least reliable kind of disk is missing."""
         return float((rates * (self._waiting[0][0] * self._widths).sum(axis=1)).sum(axis=1).max())
 
@@ -247,7 +249,7 @@ def _incidents_per_overlap(
 
         def draw(source: Source = source) -> Episode:
             group, count = stream.integer(table.rows), scheme.fewest_fatal
-            members = source.member[table.disks[group]][_fatal_first(scheme, count, stream)[:count]]
+            members = source.member[table.disks[group]][_draw_fatal_order(scheme, count, stream)[:count]]
             return Episode(group, (), (source, members[members >= 0]))
 
         shares.append(incidents_per_group(table, draw, precision))

@@ -61,7 +61,7 @@ def displaces(table: PieceTable, source: Source) -> bool:
     return is_few and (source.unit == "rack" or table.max_in(source.member) > 1)
 
 
-def displaced_losses(
+def add_displaced_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, without: Without, known: Losses,
     estimator: Estimator, stream: Stream, displacing: Sequence[Source],
 ) -> Losses:  # fmt: skip
@@ -74,7 +74,7 @@ def displaced_losses(
     for number, source in enumerate(random):
         if not any(source is other for other in displacing):
             continue
-        absence, count = _absence(source, usual, number, horizon_s), len(source.domain)
+        absence, count = _estimate_absence(source, usual, number, horizon_s), len(source.domain)
         shares = _compute_shares(absence, horizon_s)
         for_good = Absence.of(source, np.full(len(TAILED) - 1, horizon_s), horizon_s)
         # The share of the time after any of the losses.
@@ -94,7 +94,9 @@ def displaced_losses(
                 if state.stays_crowded and out == 1:
                     # The replacement takes the pieces that are missing.
                     crowded = np.where(is_missing, table.disks, state.disks)
-                    found = _combined(list(_parts(table, crowded, random, usual, estimator, own.child("crowded"))))
+                    found = _sum_losses(
+                        list(_estimate_by_missing(table, crowded, random, usual, estimator, own.child("crowded")))
+                    )
                     total += _weigh(found, crowded_ratio / len(starts), duration_ratio=0.5)
                     if not is_missing.any():
                         continue
@@ -104,7 +106,7 @@ def displaced_losses(
                     disks = np.where(is_missing.any(axis=1, keepdims=True), table.disks, disks)
                 elif state.is_full:
                     own_waits = replace(usual, quantiles_s=np.maximum(usual.quantiles_s, length_s / 2))
-                found = _combined(list(_parts(table, disks, random, own_waits, estimator, own)))
+                found = _sum_losses(list(_estimate_by_missing(table, disks, random, own_waits, estimator, own)))
                 if out > 1 and start == 0:
                     # If the term is negligible, one set of domains stands for all.
                     term = _weigh(found, shares[out], duration_ratio=length_s / horizon_s)
@@ -117,7 +119,7 @@ def displaced_losses(
 
 def _compute_shares(absence: Absence, horizon_s: float) -> list[float]:
     """Return the share of the horizon in which 0, 1, 2, ... domains of a source are absent."""
-    pending = absence.pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
+    pending = absence.estimate_pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
     chance = 1 - portable_math.exps(-np.minimum(pending, 700.0))
     shares: list[float] = binomial(chance, len(absence.source.domain)).mean(axis=0).tolist()
     return shares
@@ -134,10 +136,10 @@ def _weigh(found: Losses, weight: float, duration_ratio: float) -> Losses:
     """Return the losses of a state that holds for ``weight`` of the horizon, each time for ``duration_ratio`` of it."""
     # Further incidents before the state ends do not count in P(any loss).
     hazard = found.incidents * (weight / (1 + found.incidents.value * duration_ratio / 2))
-    return Losses(found.incidents * weight, hazard, found.groups * weight, found.size_bytes * weight).widened(MODEL_ERROR)
+    return Losses(found.incidents * weight, hazard, found.groups * weight, found.size_bytes * weight).widen(MODEL_ERROR)
 
 
-def _absence(source: Source, waits: Waits, number: int, horizon_s: float) -> Absence:
+def _estimate_absence(source: Source, waits: Waits, number: int, horizon_s: float) -> Absence:
     """Return the time for which one event leaves the data displaced. Moving it back takes as long as moving it away."""
     seconds: Floats = np.zeros(len(TAILED) - 1)
     if source.effect == "loss" and source.replace_s is not None:
@@ -150,7 +152,7 @@ def _absence(source: Source, waits: Waits, number: int, horizon_s: float) -> Abs
     return Absence.of(source, seconds, horizon_s)
 
 
-def _parts(
+def _estimate_by_missing(
     table: PieceTable, disks: npt.NDArray[np.integer], sources: Sequence[Source], waits: Waits, estimator: Estimator,
     stream: Stream,
 ) -> Iterator[Losses]:  # fmt: skip
@@ -177,7 +179,7 @@ def _parts(
             yield Losses(incidents, incidents, found.groups * share, found.size_bytes * share)
 
 
-def _combined(parts: Sequence[Losses]) -> Losses:
+def _sum_losses(parts: Sequence[Losses]) -> Losses:
     """Add the losses of disjoint sets of groups. The same event usually hits them all, so the incidents do not add."""
     total = sum(parts, Losses())
     most = max((part.incidents for part in parts), key=lambda amount: amount.value, default=total.incidents)

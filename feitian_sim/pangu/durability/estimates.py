@@ -61,11 +61,11 @@ class Estimate:
             value, max(self.low * other.low, value - below), value + above, min(self.effective, other.effective)
         )
 
-    def widened(self, share: float) -> Estimate:
+    def widen(self, share: float) -> Estimate:
         """Return the amount with an added independent uncertainty: a factor between 1 / (1 + share) and 1 + share."""
         return self * Estimate(1.0, 1 / (1 + share), 1 + share)
 
-    def capped(self, limit: float) -> Estimate:
+    def cap_at(self, limit: float) -> Estimate:
         """Return the amount with its value and its interval at most ``limit``."""
         return Estimate(min(self.value, limit), min(self.low, limit), min(self.high, limit), self.effective)
 
@@ -119,9 +119,9 @@ class Losses:
             self.size_bytes + other.size_bytes,
         )
 
-    def widened(self, share: float) -> Losses:
-        """See :meth:`Estimate.widened`."""
-        return Losses(*(amount.widened(share) for amount in (self.incidents, self.hazard, self.groups, self.size_bytes)))
+    def widen(self, share: float) -> Losses:
+        """See :meth:`Estimate.widen`."""
+        return Losses(*(amount.widen(share) for amount in (self.incidents, self.hazard, self.groups, self.size_bytes)))
 
     @property
     def effective(self) -> float:
@@ -136,11 +136,13 @@ class Degenerate(Exception):
 def hazard_of(chance: Estimate, trials: float = 1) -> Estimate:
     """-ln P(no loss) in ``trials`` independent trials, each with loss probability ``chance``."""
 
-    def of(probability: float) -> float:
+    def convert(probability: float) -> float:
         return math.inf if probability >= 1 else -trials * math.log1p(-probability)
 
     # A sampled probability may exceed 1; the value stays finite, so that it can be scaled.
-    return Estimate(of(min(chance.value, _CERTAIN)), of(min(chance.low, _CERTAIN)), of(chance.high), chance.effective)
+    return Estimate(
+        convert(min(chance.value, _CERTAIN)), convert(min(chance.low, _CERTAIN)), convert(chance.high), chance.effective
+    )
 
 
 _CERTAIN = 1 - 1e-12

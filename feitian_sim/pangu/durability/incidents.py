@@ -62,7 +62,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
         is_thin = table.weight > 1 and 0 < mean.effective < FEWEST_EFFECTIVE and count < 8 * _MAXIMUM
         if count >= _FEWEST and (is_dear or (not is_thin and (mean.error_ratio <= precision or count >= _MAXIMUM))):
             # By the rule of three, 3 in n episodes may hold a second loss that no sample has shown; it halves the share.
-            return mean.widened(1.5 / count)
+            return mean.widen(1.5 / count)
 
 
 def _estimate_mean(samples: Floats, weight: int) -> Estimate:
@@ -99,12 +99,12 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
     ratio; the other rows that are lost, or -1 if the failed disks alone do not destroy the episode's row; the probability
     that another group on its disks is lost with it; and the binary logarithm of the number of failed disks.
     """
-    earlier = failed_disks(table, [episode.earlier for episode in episodes])
-    last = failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
+    earlier = mask_failed_disks(table, [episode.earlier for episode in episodes])
+    last = mask_failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
 
-    def counted(of: PieceTable, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
-        before = of.scheme.fatal(of.missing(earlier, sets, groups))
-        at_once = of.scheme.fatal(of.missing(last, sets, groups)) & ~before
+    def count_losses(of: PieceTable, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
+        before = of.scheme.fatal(of.mask_missing(earlier, sets, groups))
+        at_once = of.scheme.fatal(of.mask_missing(last, sets, groups)) & ~before
         kinds = 3 * sets + np.where(before, 0, np.where(at_once, 1, 2))
         return np.bincount(kinds, weights, minlength=3 * len(episodes)).reshape(-1, 3).T.astype(np.float64)
 
@@ -117,12 +117,12 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
         kinds = before, at_once & ~before, lost[hit] & ~before & ~at_once
         counts = np.array([count_by_set(bits, None if alike is None else alike[hit]) for bits in kinds], np.float64)
     else:
-        sets, groups = rows.destroyed(earlier | last)
-        counts = counted(rows, sets, groups, None if alike is None else alike[groups])
+        sets, groups = rows.find_destroyed(earlier | last)
+        counts = count_losses(rows, sets, groups, None if alike is None else alike[groups])
     # An episode's own group is not one of the others.
     numbers, own = np.arange(len(episodes)), np.array([episode.group for episode in episodes])
-    is_lost = table.scheme.fatal(table.missing(earlier | last, numbers, own))
-    of_own = counted(table, numbers[is_lost], own[is_lost], None)
+    is_lost = table.scheme.fatal(table.mask_missing(earlier | last, numbers, own))
+    of_own = count_losses(table, numbers[is_lost], own[is_lost], None)
     others = np.where(is_lost, counts.sum(axis=0) - 1, -1)
     counts = table.weight * counts - of_own
     shares = [_share_in_batches(episode, *map(int, row)) for episode, *row in zip(episodes, *counts, strict=True)]
@@ -156,7 +156,7 @@ def _share(waiting: float, before: int, certain: int, possible: int) -> float:
     return none_of(before) * (1 - none_of(possible + 1)) / ((possible + 1) * waiting)
 
 
-def failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) -> Bits:
+def mask_failed_disks(table: PieceTable, sets: Sequence[Sequence[Injection]]) -> Bits:
     """The failed disks of up to 64 sets of failure events, with a bit for each set."""
     by_source: dict[Source, Bits] = {}
     for number, injections in enumerate(sets):

@@ -58,7 +58,7 @@ class _Sizes:
 def estimate_lost_ratio(table: PieceTable, loss_ratio: float, stream: Stream) -> Estimate:
     """Return the expected share of the data that an outage destroys. The "disks" of ``table`` are machines."""
     losses = _draw_row_losses(table, loss_ratio, stream)
-    lost_chunks = table.scheme.lost_counts(masks_of(losses.is_lost))
+    lost_chunks = table.scheme.count_lost(masks_of(losses.is_lost))
     return Estimate.mean_of(losses.weights * lost_chunks / table.scheme.data_count, _DRAWS)
 
 
@@ -86,14 +86,14 @@ def estimate_loss_chance(table: PieceTable, loss_ratio: float, precision: float,
         share = _estimate_share(np.concatenate(batches), sizes, table.weight)
         is_dear = len(batches) * SETS_AT_ONCE >= _MAX_OUTAGES or len(batches) * machines.size >= _MAX_PIECES
         if is_dear or share.error_ratio <= precision:
-            return (share * float(sums[-1])).widened(bound_doubt).capped(1.0)
+            return (share * float(sums[-1])).widen(bound_doubt).cap_at(1.0)
 
 
 def _draw_row_losses(table: PieceTable, loss_ratio: float, stream: Stream) -> _RowLosses:
     """Draw rows, and lose their machines so often that about as many pieces are lost as destroy a row."""
     width = table.scheme.width
     bias = table.scheme.fewest_fatal / (width + 1)
-    machines = table.disks[table.drawn(stream, _DRAWS)].astype(np.int64)
+    machines = table.disks[table.draw_groups(stream, _DRAWS)].astype(np.int64)
     is_lost = stream.uniforms(_DRAWS * width).reshape(_DRAWS, width) < bias
     weights = np.ones(_DRAWS)
     for piece in range(width):
@@ -152,7 +152,7 @@ def _draw_outages(
     keys = stream.uniforms(SETS_AT_ONCE * sets.disk_count).reshape(SETS_AT_ONCE, -1)
     keys[numbers, losses.machines[drawn]] = np.where(losses.is_lost[drawn], -1.0, 2.0)
     is_lost = keys <= np.sort(keys, axis=1)[numbers, counts[:, np.newaxis] - 1]
-    outages, destroyed = sets.destroyed(np.bitwise_or.reduce(is_lost.astype(np.uint64) << numbers.astype(np.uint64)))
+    outages, destroyed = sets.find_destroyed(np.bitwise_or.reduce(is_lost.astype(np.uint64) << numbers.astype(np.uint64)))
     columns = (
         np.bincount(outages, minlength=SETS_AT_ONCE),
         np.bincount(outages, row_counts[destroyed], minlength=SETS_AT_ONCE),

@@ -33,7 +33,7 @@ def middles(cells: Floats) -> Floats:
     return (cells[1:] + cells[:-1]) / 2
 
 
-def drawn_cells(cells: Floats, stream: Stream, count: int) -> tuple[Ints, Floats]:
+def draw_cells(cells: Floats, stream: Stream, count: int) -> tuple[Ints, Floats]:
     """Draw ``count`` quantile intervals uniformly, and return their indexes and likelihood ratios."""
     drawn = (stream.uniforms(count) * QUANTILES).astype(np.int64)
     return drawn, (cells[drawn + 1] - cells[drawn]) * QUANTILES
@@ -105,7 +105,7 @@ class Source:
         chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - checked, 1), 0, 1)
         return chances
 
-    def completed(self, hit: Ints, spared: Ints, stream: Stream) -> Ints:
+    def draw_all_failed(self, hit: Ints, spared: Ints, stream: Stream) -> Ints:
         """Sample all devices that an event fails, including ``hit`` (one failure domain) but not ``spared``."""
         if self.is_single:
             return hit

@@ -90,7 +90,7 @@ class PieceTable:
                 most += 1
         return most
 
-    def drawn(self, stream: Stream, count: int) -> Ints:
+    def draw_groups(self, stream: Stream, count: int) -> Ints:
         """Return the indexes of ``count`` redundancy groups, sampled uniformly at random."""
         return (stream.uniforms(count) * self.rows).astype(np.int64)
 
@@ -108,7 +108,7 @@ class PieceTable:
             parts.append(minimum[-1])
         return np.concatenate(parts)
 
-    def destroyed(self, failed: Bits) -> tuple[Ints, Ints]:
+    def find_destroyed(self, failed: Bits) -> tuple[Ints, Ints]:
         """For up to 64 sets of failed disks, return the (set, redundancy group) pairs that lose data."""
         bits = self.find_endangered(failed)
         groups = np.flatnonzero(bits)
@@ -119,10 +119,10 @@ class PieceTable:
             pairs.append((np.bitwise_count((bits ^ rest) - np.uint64(1)).astype(np.int64), groups))
             groups, bits = groups[rest != 0], rest[rest != 0]
         sets, groups = (np.concatenate(column) for column in zip(*pairs, strict=True))
-        fatal = self.scheme.fatal(self.missing(failed, sets, groups))
+        fatal = self.scheme.fatal(self.mask_missing(failed, sets, groups))
         return sets[fatal], groups[fatal]
 
-    def missing(self, failed: Bits, sets: Ints, groups: Ints) -> Ints:
+    def mask_missing(self, failed: Bits, sets: Ints, groups: Ints) -> Ints:
         """For each (failed-disk set, redundancy group) pair, return the bit mask of the lost fragments."""
         masks, shifts = np.zeros(len(groups), dtype=np.int64), sets.astype(np.uint64)
         for column in range(self.scheme.width):

@@ -45,7 +45,7 @@ def markov_mttdl_s(scheme: Redundancy, lifetime_s: float, repair_s: float, *, is
     return total_s
 
 
-def evaluated(
+def cross_check(
     findings: Mapping[Method, Finding], closed_form: Estimate | None, doubt: float = 0.0
 ) -> dict[Method, Finding]:
     """Cross-check the findings and return them with their rejection reasons filled in.
@@ -57,7 +57,7 @@ def evaluated(
     verdicts = {}
     for method, finding in findings.items():
         rejected = finding.refused or _rejection_reason(finding, findings, closed_form, doubt)
-        losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widened(doubt)
+        losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widen(doubt)
         verdicts[method] = replace(finding, losses=losses, refused=rejected)
     return verdicts
 
@@ -76,7 +76,7 @@ def _rejection_reason(
             # The simulation is the model itself: the other methods are checked against it, not the reverse.
             continue
         name, is_bound = NAMES[other.method], bool(other.left_out)
-        own = losses.widened(doubt) if other.method == "plain" else losses
+        own = losses.widen(doubt) if other.method == "plain" else losses
         if other.method == "plain" or other.losses.effective >= FEWEST_EFFECTIVE:
             witnesses.append((name, "incidents", own.incidents, other.losses.incidents, is_bound))
         if other.losses.effective >= FEWEST_EFFECTIVE:
@@ -95,7 +95,7 @@ def _rejection_reason(
     return ""
 
 
-def best(findings: Mapping[Method, Finding]) -> Finding | None:
+def choose_best(findings: Mapping[Method, Finding]) -> Finding | None:
     """Return the best accepted data-loss estimate, or None if all were rejected.
 
     Complete estimates rank above lower bounds, then plain simulation ranks first, then the more precise estimate.

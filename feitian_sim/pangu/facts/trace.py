@@ -15,10 +15,10 @@ from feitian_sim.pangu.content.extents import Extent
 
 def content_of(extents: Iterable[Extent]) -> str:
     """Format extents as the ``content`` string of a trace fact."""
-    return " ".join(map(_text, extents))
+    return " ".join(map(_format_extent, extents))
 
 
-def _text(extent: Extent) -> str:
+def _format_extent(extent: Extent) -> str:
     value = f"={extent.value.hex()}" if extent.value else ""
     return f"{extent.writer}#{extent.sequence}+{extent.offset_bytes}:{extent.length_bytes}{value}"
 
@@ -529,6 +529,6 @@ class DamageSurveyed(Fact):
     chunks: str
 
 
-def damaged_chunks(what: str) -> list[int]:
+def parse_damaged_chunks(what: str) -> list[int]:
     """Return the chunks that the ``what`` of a ``hardware.disk_damaged`` fact names; none if it names other data."""
     return [int(word) for word in what.split() if word.isdigit()] if what.startswith("chunk") else []

@@ -71,7 +71,7 @@ class KnowsBlockServers(Invariant):
         return self._servers.get(name, frozenset())
 
     @on("pangu.replicas_addressed")
-    def _addressed(self, now_ns: int, fact: trace_facts.ReplicasAddressed) -> None:
+    def _on_replicas_addressed(self, now_ns: int, fact: trace_facts.ReplicasAddressed) -> None:
         machines = (address.removeprefix("tcp://").rpartition(":")[0] for address in fact.addresses.split())
         self._servers.setdefault(self.owner_of(fact.path), set()).update(machines)
 
@@ -89,11 +89,11 @@ class KnowsCacheLosses(KnowsBlockServers):
         return any(from_ns <= time_ns <= until_ns for time_ns in times_ns)
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
+    def _on_machine_crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._losses_ns.setdefault(fact.machine, []).append(now_ns)
 
     @on("hardware.disk_failed", "hardware.io_failed")
-    def _disk_failed(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.IoFailed) -> None:
+    def _on_disk_failed(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.IoFailed) -> None:
         self._losses_ns.setdefault(fact.disk.rpartition("/")[0], []).append(now_ns)
 
 
@@ -111,14 +111,14 @@ class BlocksAreAsWritten(KnowsCacheLosses):
         self.files: dict[str, File] = {}
 
     @on("pangu.blocks_opened")
-    def _opened(self, now_ns: int, fact: trace_facts.BlocksOpened) -> None:
+    def _on_blocks_opened(self, now_ns: int, fact: trace_facts.BlocksOpened) -> None:
         file = self.files.setdefault(fact.path, File())
         if fact.is_new:
             file.blocks = {}
         file.holder, file.turn, file.opened_ns, file.sent = fact.holder, file.turn + 1, now_ns, {}
 
     @on("pangu.blocks_sent")
-    def _sent(self, now_ns: int, fact: trace_facts.BlocksSent) -> None:
+    def _on_blocks_sent(self, now_ns: int, fact: trace_facts.BlocksSent) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             file.late[fact.holder, fact.number] = None
@@ -128,7 +128,7 @@ class BlocksAreAsWritten(KnowsCacheLosses):
             file.block(place).append(write)
 
     @on("pangu.blocks_written")
-    def _written(self, now_ns: int, fact: trace_facts.BlocksWritten) -> None:
+    def _on_blocks_written(self, now_ns: int, fact: trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if (fact.holder, fact.number) in file.late:
@@ -138,17 +138,17 @@ class BlocksAreAsWritten(KnowsCacheLosses):
                 write.acknowledged_ns = now_ns
 
     @on("pangu.blocks_flushed")
-    def _flushed(self, now_ns: int, fact: trace_facts.BlocksFlushed) -> None:
+    def _on_blocks_flushed(self, now_ns: int, fact: trace_facts.BlocksFlushed) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             return
         for writes in file.blocks.values():
-            last = _last(writes, fact.started_ns, file.turn)
+            last = _find_last_acknowledged(writes, fact.started_ns, file.turn)
             if writes[last].turn == file.turn:
                 del writes[:last]
 
     @on("pangu.blocks_read")
-    def _read(self, now_ns: int, fact: trace_facts.BlocksRead) -> None:
+    def _on_blocks_read(self, now_ns: int, fact: trace_facts.BlocksRead) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if fact.holder != file.holder:
@@ -157,7 +157,7 @@ class BlocksAreAsWritten(KnowsCacheLosses):
             return
         for place, value in enumerate(fact.contents.split(), fact.first):
             writes = file.block(place)
-            first = _last(writes, fact.started_ns, file.turn)
+            first = _find_last_acknowledged(writes, fact.started_ns, file.turn)
             if all(write.value != value for write in writes[first:]) and writes[first].turn != file.turn:
                 may_be_lost = self.has_lost_cache(fact.path, writes[first].acknowledged_ns, now_ns)
                 first = 0 if self.excuse("unflushed-at-crash", may_be_lost) else first
@@ -188,7 +188,7 @@ class FlushedBlocksAreHeld(Invariant):
         self._files = reads.files
 
     @on("pangu.blocks_held")
-    def _held(self, now_ns: int, fact: trace_facts.BlocksHeld) -> None:
+    def _on_blocks_held(self, now_ns: int, fact: trace_facts.BlocksHeld) -> None:
         file = self._files.get(fact.path)
         if file is None:
             return
@@ -201,7 +201,7 @@ class FlushedBlocksAreHeld(Invariant):
                 )
 
 
-def _last(writes: list[Write], until_ns: int, turn: int) -> int:
+def _find_last_acknowledged(writes: list[Write], until_ns: int, turn: int) -> int:
     """Return the index of the last write acknowledged by ``until_ns``, or 0 if there is none.
 
     ``turn`` numbers the times that the file was opened; writes from that session take precedence over all others.

@@ -36,7 +36,7 @@ class OnePrimary(Invariant):
         self._orders: dict[tuple[int, int, int], tuple[int, str]] = {}
 
     @on("pangu.lease_taken")
-    def _taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
+    def _on_lease_taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
         self.evaluated += 1
         key = (fact.chunk, fact.version)
         first = self._primaries.setdefault(key, fact.server)
@@ -47,7 +47,7 @@ class OnePrimary(Invariant):
         self._until[key] = max(fact.until_ns, self._until.get(key, 0))
 
     @on("pangu.write_session_started")
-    def _turn(self, now_ns: int, fact: trace_facts.WriteSessionStarted) -> None:
+    def _on_write_session_started(self, now_ns: int, fact: trace_facts.WriteSessionStarted) -> None:
         self.evaluated += 1
         until_ns = self._until.get((fact.chunk, fact.version), 0)
         if now_ns >= until_ns:
@@ -55,7 +55,7 @@ class OnePrimary(Invariant):
             self.violate(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
+    def _on_replica_extended(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self.evaluated += 1
         key = (fact.chunk, fact.version, fact.length_bytes)
         crc, first = self._orders.setdefault(key, (fact.crc, fact.server))
@@ -82,19 +82,19 @@ class AcknowledgedIsEverywhere(Invariant):
         self._acknowledged: dict[int, int] = {}
 
     @on("pangu.lease_granted")
-    def _granted(self, now_ns: int, fact: trace_facts.LeaseGranted) -> None:
+    def _on_lease_granted(self, now_ns: int, fact: trace_facts.LeaseGranted) -> None:
         self._replicas[fact.chunk, fact.version] = tuple(fact.servers.split())
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
+    def _on_replica_extended(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self._held[fact.server, fact.chunk] = fact.length_bytes
 
     @on("pangu.clone_stored")
-    def _copied(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
+    def _on_clone_stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self._held[fact.server, fact.chunk] = fact.size_bytes
 
     @on("pangu.write_committed")
-    def _committed(self, now_ns: int, fact: trace_facts.WriteAcknowledged) -> None:
+    def _on_write_acknowledged(self, now_ns: int, fact: trace_facts.WriteAcknowledged) -> None:
         self.evaluated += 1
         for server in self._replicas.get((fact.chunk, fact.version), (fact.server,)):
             held = self._held.get((server, fact.chunk), 0)
@@ -104,7 +104,7 @@ class AcknowledgedIsEverywhere(Invariant):
         self._acknowledged[fact.chunk] = max(fact.length_bytes, self._acknowledged.get(fact.chunk, 0))
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
+    def _on_chunk_closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self.evaluated += 1
         minimum = self._acknowledged.get(fact.chunk, 0)
         if fact.length_bytes < minimum:
@@ -131,11 +131,11 @@ class WritesHaveTheirMinimum(Invariant):
         self._synced: dict[int, dict[str, int]] = {}
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
+    def _on_replica_extended(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self._synced.setdefault(fact.chunk, {})[fact.server] = fact.length_bytes
 
     @on("pangu.write_completed")
-    def _completed(self, now_ns: int, fact: trace_facts.WriteCompleted) -> None:
+    def _on_write_completed(self, now_ns: int, fact: trace_facts.WriteCompleted) -> None:
         self.evaluated += 1
         ends = [map(int, entry.split(":")) for entry in fact.ends.split()]
         copies = [sum(held >= end for held in self._synced.get(chunk, {}).values()) for chunk, end in ends]
@@ -161,13 +161,13 @@ class GrantsAreDurable(Invariant):
         self._logged: dict[int, int] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op in ("add", "raise"):
             version = 1 if fact.op == "add" else fact.number
             self._logged[fact.chunk] = max(version, self._logged.get(fact.chunk, 0))
 
     @on("pangu.lease_taken")
-    def _taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
+    def _on_lease_taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
         self.evaluated += 1
         logged = self._logged.get(fact.chunk, 0)
         if fact.version > logged:
@@ -193,7 +193,7 @@ class ChunkNumbersAreUnique(Invariant):
         self._epochs: dict[int, int] = {}
 
     @on("pangu.chunk_issued")
-    def _issued(self, now_ns: int, fact: trace_facts.ChunkIssued) -> None:
+    def _on_chunk_issued(self, now_ns: int, fact: trace_facts.ChunkIssued) -> None:
         self.evaluated += 1
         first = self._epochs.setdefault(fact.chunk, fact.epoch)
         if first != fact.epoch:
@@ -213,7 +213,7 @@ class RepairKeepsItsPlace(Invariant):
     )
 
     @on("pangu.clone_requested")
-    def _requested(self, now_ns: int, fact: trace_facts.CloneRequested) -> None:
+    def _on_clone_requested(self, now_ns: int, fact: trace_facts.CloneRequested) -> None:
         self.evaluated += 1
         if fact.from_source > fact.max_from_source:
             self.violate(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.max_from_source}")
@@ -228,7 +228,7 @@ class RepairKeepsItsPlace(Invariant):
             self.violate(now_ns, f"{text} before chunk {fact.instead}, which has fewer")
 
     @on("pangu.clone_stored")
-    def _stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
+    def _on_clone_stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self.evaluated += 1
         # The network counts in whole nanoseconds.
         min_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.max_bps
@@ -256,22 +256,22 @@ class ScrubFindsDamage(Invariant):
         self._aside: dict[Replica, int] = {}
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage in ("rot", "sector-error") and fact.what.startswith("chunk "):
             replica = _machine(fact.disk), int(fact.what.split()[1])
             if replica not in self._aside:
                 self._damaged.setdefault(replica, now_ns)
         elif fact.damage == "wiped":
-            self._disk(now_ns, fact)
+            self._on_disk_lost(now_ns, fact)
 
     @on("hardware.disk_failed")
-    def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.DiskDamaged) -> None:
+    def _on_disk_lost(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.DiskDamaged) -> None:
         for known in (self._damaged, self._aside):
             for replica in [key for key in known if key[0] == _machine(fact.disk)]:
                 del known[replica]
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
+    def _on_process_ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         if fact.role == "pangu.chunkserver":
             # Replicas that were set aside stay so on the disk.
             self._rounds.pop(fact.machine, None)
@@ -281,13 +281,13 @@ class ScrubFindsDamage(Invariant):
         self._rounds[fact.server] = (now_ns, fact.every_ns)
 
     @on("pangu.damage_noticed")
-    def _noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
+    def _on_damage_noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
         replica = fact.server, fact.chunk
-        self._gone(now_ns, fact)
+        self._on_replica_dropped_or_replaced(now_ns, fact)
         self._aside[replica] = now_ns
 
     @on("pangu.replica_dropped", "pangu.clone_stored")
-    def _gone(
+    def _on_replica_dropped_or_replaced(
         self, now_ns: int, fact: trace_facts.ReplicaDropped | trace_facts.CloneStored | trace_facts.DamageNoticed
     ) -> None:
         replica = fact.server, fact.chunk
@@ -296,7 +296,7 @@ class ScrubFindsDamage(Invariant):
             self.evaluated += 1
 
     @on("hardware.disk_use")
-    def _time(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
+    def _on_disk_use(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         for (server, chunk), hit_ns in self._damaged.items():
             if server != fact.machine or server not in self._rounds:
                 continue

@@ -46,11 +46,11 @@ class ReservedSpaceComesBack(Invariant):
         self._has_jobs = False
 
     @on(*_WORK)
-    def _worked(self, now_ns: int, fact: Fact) -> None:
+    def _on_work(self, now_ns: int, fact: Fact) -> None:
         self._last_ns = max(self._last_ns, now_ns)
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Fact) -> None:
+    def _on_task_planned(self, now_ns: int, fact: Fact) -> None:
         self._has_jobs = True
 
     @on("pangu.space_status")

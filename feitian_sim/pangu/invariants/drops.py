@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.pangu.facts.trace import damaged_chunks
+from feitian_sim.pangu.facts.trace import parse_damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -47,22 +47,22 @@ class _Drops(Invariant):
         self._move: tuple[int, Any] = (-1, None)
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        for chunk in damaged_chunks(fact.what):
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        for chunk in parse_damaged_chunks(fact.what):
             self._harmed.setdefault(chunk, {})[fact.disk.rpartition("/")[0]] = None
 
     @on("pangu.replicas_vanished")
-    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
+    def _on_replicas_vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
         for chunk in map(int, fact.chunks.split()):
             self._harmed.setdefault(chunk, {})[fact.server] = None
             self._gone[fact.server, chunk] = None
 
     @on("pangu.replica_dropped")
-    def _dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
+    def _on_replica_dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
         self._gone[fact.server, fact.chunk] = None
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
+    def _on_replica_held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if fact.reason == "copied":
             for known in (self._gone, self._reported, self._condemned):
                 known.pop((fact.server, fact.chunk), None)
@@ -79,15 +79,15 @@ class _Drops(Invariant):
                     known[replica].pop(fact.epoch, None)
 
     @on("pangu.move")
-    def _moved(self, now_ns: int, fact: move_facts.ReplicaMoved) -> None:
+    def _on_replica_moved(self, now_ns: int, fact: move_facts.ReplicaMoved) -> None:
         self._move = now_ns, fact
 
     @on("pangu.drop_requested")
-    def _requested(self, now_ns: int, fact: trace_facts.DropRequested) -> None:
+    def _on_drop_requested(self, now_ns: int, fact: trace_facts.DropRequested) -> None:
         self._order = fact
 
     @on("pangu.drop_surveyed")
-    def _surveyed(self, now_ns: int, disks: trace_facts.DropSurveyed) -> None:
+    def _on_drop_surveyed(self, now_ns: int, disks: trace_facts.DropSurveyed) -> None:
         order = self._order
         self._condemned.setdefault((order.server, order.chunk), {})[order.epoch] = None
         if order.is_coded != self._of_pieces or order.server not in disks.good.split():
@@ -96,7 +96,7 @@ class _Drops(Invariant):
             # The master never relied on this copy.
             return
         self.evaluated += 1
-        flaws = {server: self._flaw(server, order, disks) for server in order.listed.split()}
+        flaws = {server: self._find_flaw(server, order, disks) for server in order.listed.split()}
         left = sum(not flaw for flaw in flaws.values())
         moved_ns, move = self._move
         is_moved = moved_ns == now_ns and (move.chunk, move.source) == (order.chunk, order.server)
@@ -106,7 +106,7 @@ class _Drops(Invariant):
             text = f"the master commands {order.server} to drop a good copy of chunk {order.chunk}"
             self.violate(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
 
-    def _flaw(self, server: str, order: trace_facts.DropRequested, disks: trace_facts.DropSurveyed) -> str:
+    def _find_flaw(self, server: str, order: trace_facts.DropRequested, disks: trace_facts.DropSurveyed) -> str:
         """Return why the master should not count the replica on ``server``, or "" if the replica counts."""
         replica = server, order.chunk
         if order.epoch in self._condemned.get(replica, ()):
@@ -119,7 +119,7 @@ class _Drops(Invariant):
             return "reported as damaged or lost"
         return "" if server in disks.damaged.split() or replica in self._gone else "never stored"
 
-    def _harmed_beside(self, fact: stripe_facts.PieceDropped | trace_facts.ReplicaDropped) -> int:
+    def _count_other_harmed(self, fact: stripe_facts.PieceDropped | trace_facts.ReplicaDropped) -> int:
         """The number of other servers whose replica of the chunk a fault has damaged or destroyed."""
         return sum(server != fact.server for server in self._harmed.get(fact.chunk, ()))
 
@@ -148,12 +148,12 @@ class GoodCopiesStay(_Drops):
         self._coded: dict[int, None] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op == "stripe":
             self._coded.update(dict.fromkeys(map(int, fact.other.split())))
 
-    def _dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
-        super()._dropped(now_ns, fact)
+    def _on_replica_dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
+        super()._on_replica_dropped(now_ns, fact)
         if not fact.needed or not fact.good or fact.chunk in self._coded:
             return
         self.evaluated += 1
@@ -176,7 +176,7 @@ class PiecesStay(_Drops):
     _of_pieces = True
 
     @on("pangu.piece_dropped")
-    def _piece_dropped(self, now_ns: int, fact: stripe_facts.PieceDropped) -> None:
+    def _on_piece_dropped(self, now_ns: int, fact: stripe_facts.PieceDropped) -> None:
         self.evaluated += 1
         if fact.is_last and fact.missing > 1 and not self.excuse("other-copies-harmed", self._harmed_beside(fact)):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"

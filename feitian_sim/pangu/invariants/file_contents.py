@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import SECOND
-from feitian_sim.pangu.facts.trace import damaged_chunks
+from feitian_sim.pangu.facts.trace import parse_damaged_chunks
 from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
 
 if TYPE_CHECKING:
@@ -38,18 +38,18 @@ class ReadsAreAsWritten(Invariant):
         self.model = FileModel()
 
     @on("pangu.bytes_sent")
-    def _sent(self, now_ns: int, fact: trace_facts.BytesSent) -> None:
-        self.model.sent(fact)
+    def _on_bytes_sent(self, now_ns: int, fact: trace_facts.BytesSent) -> None:
+        self.model.record_sent(fact)
 
     @on("pangu.bytes_acknowledged")
-    def _acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> None:
+    def _on_bytes_acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> None:
         self.evaluated += 1
-        wrong = self.model.acknowledged(now_ns, fact)
+        wrong = self.model.record_acknowledged(now_ns, fact)
         if wrong:
             self.violate(now_ns, f"{fact.client}: {wrong}")
 
     @on("pangu.chunk_read")
-    def _read(self, now_ns: int, fact: trace_facts.ChunkRead) -> None:
+    def _on_chunk_read(self, now_ns: int, fact: trace_facts.ChunkRead) -> None:
         self.evaluated += 1
         wrong = self.model.read(fact)
         if wrong:
@@ -81,11 +81,11 @@ class ReadsAreComplete(Invariant):
         self._damaged: set[int] = set()
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        self._damaged.update(damaged_chunks(fact.what))
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        self._damaged.update(parse_damaged_chunks(fact.what))
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         # Every master emits each record.
         if fact.index <= self._records:
             return
@@ -101,14 +101,14 @@ class ReadsAreComplete(Invariant):
             self._files[fact.path] = _File(changed_ns=now_ns)
 
     @on("pangu.operation")
-    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation_ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.ok and fact.op in ("write", "append"):
             file = self._files.setdefault(fact.path, _File())
             if fact.start_ns > file.changed_ns:
                 file.added.append((now_ns, fact.size_bytes))
 
     @on("pangu.file_read")
-    def _read(self, now_ns: int, fact: trace_facts.FileRead) -> None:
+    def _on_file_read(self, now_ns: int, fact: trace_facts.FileRead) -> None:
         self.evaluated += 1
         file = self._files.get(fact.path, _File())
         # A read of a range may use cached locations, from before the change.
@@ -135,7 +135,7 @@ class TreeIsTheLog(Invariant):
         self._records: dict[int, tuple[Any, ...]] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         self.evaluated += 1
         reported = (fact.op, fact.path, fact.other, fact.chunk, fact.number)
         if fact.index <= self._model.records:
@@ -183,12 +183,12 @@ class NothingIsLeftOver(Invariant):
         self._last_ns = -_IN_FLIGHT_NS
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op in ("delete", "truncate", "abandon", "stripe"):
             self._last_ns = now_ns
 
     @on("pangu.coding_failed")
-    def _given_up(self, now_ns: int, fact: stripe_facts.CodingFailed) -> None:
+    def _on_coding_failed(self, now_ns: int, fact: stripe_facts.CodingFailed) -> None:
         self._last_ns = now_ns
 
     @on("pangu.replicas_status")
@@ -220,17 +220,17 @@ class FileModel:
         # By chunk and offset: when the extent was acknowledged, and the extent.
         self._places: dict[int, dict[int, tuple[int, str]]] = {}
 
-    def sent(self, fact: trace_facts.BytesSent) -> None:
+    def record_sent(self, fact: trace_facts.BytesSent) -> None:
         """Record that a client sent this content: from now on the chunk may contain it."""
         self._sent.setdefault(fact.chunk, {}).update(dict.fromkeys(fact.content.split()))
 
-    def acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> str:
+    def record_acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> str:
         """Record an acknowledgement of this content. Returns a description of any conflict, or an empty string."""
         places = self._places.setdefault(fact.chunk, {})
-        for offset, extent in _placed(fact.content, fact.offset_bytes):
-            end = offset + _length(extent)
+        for offset, extent in _locate_extents(fact.content, fact.offset_bytes):
+            end = offset + _parse_length(extent)
             for other, (_, known) in places.items():
-                if offset < other + _length(known) and other < end:
+                if offset < other + _parse_length(known) and other < end:
                     return f"{extent} was acknowledged at {offset} of chunk {fact.chunk}, where {known} is"
             places[offset] = (now_ns, extent)
         return ""
@@ -238,9 +238,11 @@ class FileModel:
     def read(self, fact: trace_facts.ChunkRead) -> str:
         """A description of the error in a read's result; empty if it is correct."""
         part = fact.offset_bytes, fact.end_bytes
-        return self.unsent(fact.chunk, fact.content) or self.missing(fact.chunk, fact.content, *part, fact.started_ns)
+        return self.describe_unsent(fact.chunk, fact.content) or self.describe_missing(
+            fact.chunk, fact.content, *part, fact.started_ns
+        )
 
-    def unsent(self, chunk: int, content: str) -> str:
+    def describe_unsent(self, chunk: int, content: str) -> str:
         """Describe the first extent that no client sent to the chunk; empty if there is none.
 
         Preloaded and parity chunks are never written by clients; each must be a single extent labeled with its own chunk
@@ -252,13 +254,13 @@ class FileModel:
         strange = [extent for extent in extents if sent is None or extent not in sent]
         return f"chunk {chunk} has {strange[0][:_SHOWN]}, which no client sent" if strange else ""
 
-    def missing(self, chunk: int, content: str, start_bytes: int, end_bytes: int, before_ns: int) -> str:
+    def describe_missing(self, chunk: int, content: str, start_bytes: int, end_bytes: int, before_ns: int) -> str:
         """Describe the first extent acknowledged before ``before_ns`` that is missing; empty if there is none.
 
         ``content`` starts at ``start_bytes``. Extents that start at or after ``end_bytes`` are ignored; -1 means no upper
         limit.
         """
-        found = dict(_placed(content, start_bytes))
+        found = dict(_locate_extents(content, start_bytes))
         for offset, (since_ns, extent) in self._places.get(chunk, {}).items():
             is_inside = offset >= start_bytes and (end_bytes < 0 or offset < end_bytes)
             if is_inside and since_ns < before_ns and found.get(offset) != extent:
@@ -267,13 +269,13 @@ class FileModel:
         return ""
 
 
-def _placed(content: str, offset: int) -> list[tuple[int, str]]:
+def _locate_extents(content: str, offset: int) -> list[tuple[int, str]]:
     placed = []
     for extent in content.split():
         placed.append((offset, extent))
-        offset += _length(extent)
+        offset += _parse_length(extent)
     return placed
 
 
-def _length(extent: str) -> int:
+def _parse_length(extent: str) -> int:
     return int(extent.rpartition(":")[2].partition("=")[0])

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.pangu.facts.core import SERVICES, ClientPaused, Operation
-from feitian_sim.pangu.facts.trace import damaged_chunks
+from feitian_sim.pangu.facts.trace import parse_damaged_chunks
 from feitian_sim.pangu.invariants.blocks import KnowsBlockServers
 
 if TYPE_CHECKING:
@@ -60,12 +60,12 @@ class NothingAcknowledgedIsLost(KnowsBlockServers):
         self._reported: dict[int, None] = {}
 
     @on("hardware.disk_failed")
-    def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
+    def _on_disk_failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._lost_logs[fact.disk] = None
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        for chunk in damaged_chunks(fact.what):
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        for chunk in parse_damaged_chunks(fact.what):
             self._damaged.setdefault(chunk, {})[fact.disk.rpartition("/")[0]] = True
         if fact.damage == "wiped" or _MASTER_LOG in fact.what:
             self._lost_logs[fact.disk] = None
@@ -73,29 +73,29 @@ class NothingAcknowledgedIsLost(KnowsBlockServers):
             self._lost_journals.add(fact.disk.rpartition("/")[0])
 
     @on("pangu.replicas_vanished")
-    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
+    def _on_replicas_vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
         for chunk in map(int, fact.chunks.split()):
             self._destroyed.setdefault(chunk, {})[fact.server] = None
 
     @on("pangu.corruption_found")
-    def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
+    def _on_corruption_found(self, now_ns: int, fact: facts.CorruptionFound) -> None:
         if fact.server in self._damaged.get(fact.chunk, ()):
             self._damaged[fact.chunk][fact.server] = False
 
     @on("pangu.chunk_lost", "pangu.chunk_unavailable")
-    def _away(self, now_ns: int, fact: facts.ChunkLost | facts.ChunkUnavailable) -> None:
+    def _on_chunk_unreadable(self, now_ns: int, fact: facts.ChunkLost | facts.ChunkUnavailable) -> None:
         self._reported[fact.chunk] = None
 
     @on("pangu.chunk_available")
-    def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
+    def _on_chunk_available(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
         self._reported.pop(fact.chunk, None)
 
     @on("pangu.acknowledged_files")
-    def _evaluate(self, now_ns: int, fact: facts.AcknowledgedFiles) -> None:
+    def _on_acknowledged_files(self, now_ns: int, fact: facts.AcknowledgedFiles) -> None:
         self.evaluated += 1
 
     @on("pangu.acknowledged_loss")
-    def _broken(self, now_ns: int, fact: trace_facts.AcknowledgedLoss) -> None:
+    def _on_acknowledged_loss(self, now_ns: int, fact: trace_facts.AcknowledgedLoss) -> None:
         disks, chunks = fact.log_disks.split(), [*map(int, fact.chunks.split())]
         lost_logs = sum(disk in self._lost_logs for disk in disks)
         # Without an active master, the lost disk may have been that of the only one that knew a record to be chosen.
@@ -128,12 +128,12 @@ class NothingWrongIsRead(Invariant):
     remedy = "add a load of kind read"
 
     @on("pangu.operation")
-    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation_ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "read":
             self.evaluated += 1
 
     @on("pangu.wrong_bytes")
-    def _wrong(self, now_ns: int, fact: facts.WrongBytes) -> None:
+    def _on_wrong_bytes(self, now_ns: int, fact: facts.WrongBytes) -> None:
         self.violate(now_ns, f"{fact.client} read wrong bytes of chunk {fact.chunk} of {fact.path}")
 
 
@@ -175,26 +175,26 @@ class ReplicasComeBack(Invariant):
             self._dropped_due_ns.setdefault(fact.chunk, {})[fact.server] = self._repair_due_ns[fact.server]
 
     @on("pangu.corruption_found")
-    def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
+    def _on_corruption_found(self, now_ns: int, fact: facts.CorruptionFound) -> None:
         self._found.setdefault(fact.chunk, {})[fact.server] = None
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        self._damaged.update(damaged_chunks(fact.what))
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        self._damaged.update(parse_damaged_chunks(fact.what))
         if fact.damage == "wiped":
-            self._disk(now_ns, fact)
+            self._on_disk_lost(now_ns, fact)
 
     @on("hardware.disk_failed")
-    def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.DiskDamaged) -> None:
+    def _on_disk_lost(self, now_ns: int, fact: hardware_facts.DiskFailed | hardware_facts.DiskDamaged) -> None:
         self._lost_disks.add(fact.disk.rpartition("/")[0])
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
+    def _on_chunk_closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self._closed_ns[fact.chunk] = now_ns
         self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
     @on("pangu.record_chosen")
-    def _recorded(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         # A chunk of a random access file is sealed when it is created, and has the same time to get its replicas.
         if fact.op == "blocks":
             self._closed_ns.setdefault(fact.chunk, now_ns)
@@ -253,11 +253,13 @@ class ReplicasAreSpread(Invariant):
         self._was_absent: dict[str, None] = {}
 
     @on("pangu.server_dead")
-    def _declared_dead(self, now_ns: int, fact: facts.ServerDead) -> None:
+    def _on_server_dead(self, now_ns: int, fact: facts.ServerDead) -> None:
         self._was_absent[fact.server] = None
 
     @on("hardware.machine_crashed", "hardware.machine_switched_on")
-    def _was_down(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOn) -> None:
+    def _on_machine_was_down(
+        self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOn
+    ) -> None:
         self._was_absent[fact.machine] = None
 
     @on("pangu.chunk_status")
@@ -288,7 +290,7 @@ class VersionsOnlyGrow(Invariant):
         self._lengths: dict[tuple[str, int, int], int] = {}
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
+    def _on_replica_extended(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self.evaluated += 1
         replica = (fact.server, fact.chunk)
         before = self._versions.get(replica, 0)
@@ -334,7 +336,7 @@ class RoomIsKept(Invariant):
     remedy = _REMEDY
 
     @on("hardware.disk_use")
-    def _used(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
+    def _on_disk_use(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         self.evaluated += 1
         if not 0 <= fact.used_bytes <= fact.capacity_bytes:
             self.violate(now_ns, f"{fact.machine} stores {fact.used_bytes} of {fact.capacity_bytes} bytes")
@@ -373,7 +375,7 @@ class FilesAreServedAgain(KnowsBlockServers):
         self._writers: dict[str, str] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op not in ("writer", "finish"):
             return
         if fact.op == "finish" or fact.other:
@@ -382,16 +384,16 @@ class FilesAreServedAgain(KnowsBlockServers):
             self._writers.pop(fact.path, None)
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.what.endswith(_BLOCK_JOURNAL):
             self._lost_journals.add(fact.disk.rpartition("/")[0])
 
     @on("pangu.damage_surveyed")
-    def _surveyed(self, now_ns: int, fact: trace_facts.DamageSurveyed) -> None:
+    def _on_damage_surveyed(self, now_ns: int, fact: trace_facts.DamageSurveyed) -> None:
         self._damaged.update(line.partition(":")[2] for line in fact.chunks.splitlines())
 
     @on("run.unfinished")
-    def _left(self, now_ns: int, fact: Unfinished) -> None:
+    def _on_unfinished(self, now_ns: int, fact: Unfinished) -> None:
         if fact.load == SERVICES or not self._is_overdue(now_ns, fact.start_ns):
             return
         operations, stalls = self._unfinished.setdefault(fact.load, {}), self._stalls.setdefault(fact.load, set())
@@ -401,23 +403,23 @@ class FilesAreServedAgain(KnowsBlockServers):
             stalls.add(fact.target)
         # An operation that does not stall is merely long, and a log writer's stall may outlast its last append.
         for path in [path for path in operations if path in stalls or "" in stalls]:
-            self._stalled(now_ns, path, f"{operations.pop(path)} {path}".rstrip() + f" of load {fact.load}")
+            self._report_stall(now_ns, path, f"{operations.pop(path)} {path}".rstrip() + f" of load {fact.load}")
 
     def _is_overdue(self, now_ns: int, start_ns: int) -> bool:
         return now_ns - max(start_ns, self._from_ns) >= self._stall_ns
 
-    def _stalled(self, now_ns: int, path: str, what: str) -> None:
+    def _report_stall(self, now_ns: int, path: str, what: str) -> None:
         if not self.excuse("data-damaged", path in self._damaged or self.servers_of(path) & self._lost_journals):
             self.violate(now_ns, f"{what} has stalled for {self._stall_ns / 1e9:g} s in a healthy core")
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
+    def _on_invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         self._recorded[fact.client] = None
         if fact.service == "pangu" and now_ns >= self._from_ns:
             self._started[fact.client, fact.number] = f"{fact.op} {fact.key} {fact.argument}".strip()
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
+    def _on_returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         what = self._started.pop((fact.client, fact.number), None)
         if what is None:
             return
@@ -426,9 +428,9 @@ class FilesAreServedAgain(KnowsBlockServers):
             self.violate(now_ns, f"{what} of {fact.client}, started in a healthy core, failed: {fact.result}")
 
     @on("pangu.operation")
-    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+    def _on_operation_ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.load and not fact.ok and self._is_overdue(now_ns, fact.start_ns):
-            self._stalled(now_ns, fact.path, f"{fact.op} {fact.path} of {fact.client} ({fact.error})")
+            self._report_stall(now_ns, fact.path, f"{fact.op} {fact.path} of {fact.client} ({fact.error})")
         if fact.start_ns < self._from_ns or fact.op not in _EVALUATED or fact.client in self._recorded or not fact.load:
             return
         if fact.op not in ("read", "write") and self._writers.get(fact.path, fact.client) != fact.client:

@@ -51,7 +51,7 @@ class LogsAreWhole(Invariant):
             self._logs.discard(path)
 
     @on("pangu.log_appended")
-    def _appended(self, now_ns: int, fact: trace_facts.LogRecordAcknowledged) -> None:
+    def _on_log_record_acknowledged(self, now_ns: int, fact: trace_facts.LogRecordAcknowledged) -> None:
         self.evaluated += 1
         known = self._acknowledged.setdefault(fact.path, {})
         if fact.offset_bytes in known:
@@ -62,7 +62,7 @@ class LogsAreWhole(Invariant):
         known[fact.offset_bytes] = now_ns, fact.content
 
     @on("pangu.records_read")
-    def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
+    def _on_records_read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
         if fact.path not in self._logs:
             return
         self.evaluated += 1
@@ -109,7 +109,7 @@ class SealedLogsStay(Invariant):
         self._contents: dict[str, str] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         # Every master emits each record.
         if fact.index <= self._records:
             return
@@ -124,7 +124,7 @@ class SealedLogsStay(Invariant):
             self._contents.pop(fact.path, None)
 
     @on("pangu.records_read")
-    def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
+    def _on_records_read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
         if fact.offset_bytes or fact.end_bytes >= 0 or fact.started_ns <= self._sealed_ns.get(fact.path, now_ns):
             return
         self.evaluated += 1

@@ -23,14 +23,14 @@ class PlacementsKeepTheRule(Invariant):
     claim = "a replica or piece is placed by the rule if a legal server is available, and pieces never share a disk"
 
     @on("pangu.placement_made")
-    def _placed(self, now_ns: int, fact: trace_facts.PlacementMade) -> None:
+    def _on_placement_made(self, now_ns: int, fact: trace_facts.PlacementMade) -> None:
         self.evaluated += 1
         if fact.broken and fact.legal:
             text = f"{fact.cause} puts chunk {fact.chunk} on {fact.server}, which makes {fact.broken}"
             self.violate(now_ns, f"{text}; legal and available: {fact.legal}")
 
     @on("pangu.pieces_on_disks")
-    def _stored(self, now_ns: int, fact: trace_facts.PiecesOnDisks) -> None:
+    def _on_pieces_on_disks(self, now_ns: int, fact: trace_facts.PiecesOnDisks) -> None:
         self.evaluated += 1
         disks = fact.disks.split()
         if len({*disks}) < len(disks):

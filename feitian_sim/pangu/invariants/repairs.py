@@ -36,19 +36,19 @@ class LostCopiesAreReplaced(Invariant):
         self._unavailable: dict[int, None] = {}
 
     @on("pangu.server_dead", "pangu.server_returned", "pangu.master_ready", "pangu.corruption_found")
-    def _changed(self, now_ns: int, fact: Fact) -> None:
+    def _on_cell_changed(self, now_ns: int, fact: Fact) -> None:
         self._changed_ns = max(self._changed_ns, now_ns)
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
+    def _on_chunk_closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self._closed_ns[fact.chunk] = now_ns
 
     @on("pangu.chunk_unavailable", "pangu.chunk_lost")
-    def _away(self, now_ns: int, fact: facts.ChunkUnavailable | facts.ChunkLost) -> None:
+    def _on_chunk_unreadable(self, now_ns: int, fact: facts.ChunkUnavailable | facts.ChunkLost) -> None:
         self._unavailable[fact.chunk] = None
 
     @on("pangu.chunk_available")
-    def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
+    def _on_chunk_available(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
         self._unavailable.pop(fact.chunk, None)
 
     def _is_due(self, now_ns: int, since_ns: int, width: int) -> bool:
@@ -56,7 +56,7 @@ class LostCopiesAreReplaced(Invariant):
         return now_ns - max(since_ns, self._changed_ns) >= core.bound_ns and core.is_healthy and core.has_racks(width)
 
     @on("pangu.chunk_status")
-    def _chunk(self, now_ns: int, fact: facts.ChunkStatus) -> None:
+    def _on_chunk_status(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         core, holders = self._core, fact.holders.split()
         if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
             self.evaluated += 1
@@ -66,7 +66,7 @@ class LostCopiesAreReplaced(Invariant):
                 )
 
     @on("pangu.stripe_status")
-    def _stripe(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
+    def _on_stripe_status(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
         if self._is_due(now_ns, 0, fact.pieces) and not fact.missing:
             self.evaluated += 1
             places = min(fact.pieces - fact.blocked, len(self._core.running("pangu.chunkserver")))

@@ -40,24 +40,24 @@ class ReplicasHoldThePromise(Invariant):
         self._sealed_bytes: dict[int, int] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op == "raise":
             self._versions[fact.chunk] = max(fact.number, self._versions.get(fact.chunk, 1))
         elif fact.op == "seal":
             self._sealed_bytes[fact.chunk] = fact.number
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
+    def _on_replica_held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if not fact.is_sound or fact.has_blocks:
             return
         self.evaluated += 1
-        wrong = self._model.unsent(fact.chunk, fact.content)
+        wrong = self._model.describe_unsent(fact.chunk, fact.content)
         sealed_bytes = self._sealed_bytes.get(fact.chunk)
         is_current = fact.version >= self._versions.get(fact.chunk, 1)
         if sealed_bytes is not None and (fact.is_listed or (is_current and fact.length_bytes >= sealed_bytes)):
-            wrong = wrong or self._model.missing(fact.chunk, fact.content, 0, -1, now_ns + 1)
+            wrong = wrong or self._model.describe_missing(fact.chunk, fact.content, 0, -1, now_ns + 1)
         elif is_current:
-            wrong = wrong or self._model.missing(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
+            wrong = wrong or self._model.describe_missing(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
         if wrong:
             self.violate(now_ns, f"in the replica of {fact.server} ({fact.reason}), which matches its checksum, {wrong}")
 
@@ -86,31 +86,33 @@ class DamageIsNotServed(Invariant):
         self._barred: dict[tuple[str, int], tuple[int, str]] = {}
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+    def _on_disk_damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage == "sector-error" and fact.what.startswith("chunk "):
             replica = fact.disk.rpartition("/")[0], int(fact.what.split()[1])
             self._barred.setdefault(replica, (now_ns, "has had a sector error"))
 
     @on("pangu.damage_noticed")
-    def _noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
+    def _on_damage_noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
         self._barred[fact.server, fact.chunk] = now_ns, _KNOWN
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
+    def _on_replica_held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if fact.reason == "copied":
-            self._gone(now_ns, fact)
+            self._on_replica_dropped_or_replaced(now_ns, fact)
 
     @on("pangu.replica_dropped")
-    def _gone(self, now_ns: int, fact: trace_facts.ReplicaDropped | trace_facts.ReplicaHeld) -> None:
+    def _on_replica_dropped_or_replaced(
+        self, now_ns: int, fact: trace_facts.ReplicaDropped | trace_facts.ReplicaHeld
+    ) -> None:
         self._barred.pop((fact.server, fact.chunk), None)
 
     @on("pangu.replicas_vanished")
-    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
+    def _on_replicas_vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
         for chunk in fact.chunks.split() if self._barred else ():
             self._barred.pop((fact.server, int(chunk)), None)
 
     @on("pangu.report_made")
-    def _reported(self, now_ns: int, fact: trace_facts.ReportMade) -> None:
+    def _on_report_made(self, now_ns: int, fact: trace_facts.ReportMade) -> None:
         for chunk in map(int, fact.chunks.split()) if self._barred else ():
             since_ns, reason = self._barred.get((fact.server, chunk), (0, ""))
             if reason == _KNOWN:
@@ -119,12 +121,16 @@ class DamageIsNotServed(Invariant):
                 )
 
     @on("pangu.replica_served")
-    def _served(self, now_ns: int, fact: trace_facts.ReplicaServed) -> None:
+    def _on_replica_served(self, now_ns: int, fact: trace_facts.ReplicaServed) -> None:
         self.evaluated += 1
         since_ns, reason = self._barred.get((fact.server, fact.chunk), (now_ns, ""))
         if since_ns < fact.read_ns:
             wrong = f"the replica {reason} since {since_ns} ns"
         else:
-            wrong = self._model.unsent(fact.chunk, fact.content) if fact.is_sound else "they do not match their checksum"
+            wrong = (
+                self._model.describe_unsent(fact.chunk, fact.content)
+                if fact.is_sound
+                else "they do not match their checksum"
+            )
         if wrong:
             self.violate(now_ns, f"{fact.server} handed bytes of chunk {fact.chunk} to {fact.reader}: {wrong}")

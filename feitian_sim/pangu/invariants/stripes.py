@@ -34,11 +34,11 @@ class ParitiesComeFirst(Invariant):
         self._written: dict[int, None] = {}
 
     @on("pangu.stored", "pangu.clone_stored")
-    def _stored(self, now_ns: int, fact: facts.ReplicaExtended | trace_facts.CloneStored) -> None:
+    def _on_piece_stored(self, now_ns: int, fact: facts.ReplicaExtended | trace_facts.CloneStored) -> None:
         self._written[fact.chunk] = None
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+    def _on_record_chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op != "stripe":
             return
         self.evaluated += 1

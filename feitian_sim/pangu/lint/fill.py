@@ -11,10 +11,10 @@ from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
 from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config.cell import PanguConfig
-from feitian_sim.pangu.dataset import preloaded, prepare
+from feitian_sim.pangu.dataset import choose_servers, prepare
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
-from feitian_sim.pangu.placement.initial_fill import stated_groups
+from feitian_sim.pangu.placement.initial_fill import weigh_groups_by_fill
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.low_fill import low_fill_warning
 from feitian_sim.runtime.lint import LintContext
@@ -52,7 +52,7 @@ def fill_is_reproduced(scenario: LintContext) -> Iterator[Problem]:
                 f"this policy decides each machine's share of the dataset, so only the total of the column fill is kept, "
                 f"not its range of {min(stated):.0%} to {max(stated):.0%} ({', '.join(followers)} keep that)",
             )
-    elif _is_trial_quick(policy, cluster) and (problem := _trial_problem(policy, cluster, pangu, used)):
+    elif _is_trial_quick(policy, cluster) and (problem := _try_placement(policy, cluster, pangu, used)):
         yield scenario.problem(key, problem)
 
 
@@ -61,7 +61,7 @@ def _is_trial_quick(policy: PlacementPolicy, cluster: ClusterConfig) -> bool:
     return has_bulk_method and (cluster.disk_count if policy.has_fixed_groups else cluster.server_count) <= _TRIAL_SERVERS
 
 
-def _trial_problem(policy: PlacementPolicy, cluster: ClusterConfig, pangu: PanguConfig, used: tuple[int, ...]) -> str:
+def _try_placement(policy: PlacementPolicy, cluster: ClusterConfig, pangu: PanguConfig, used: tuple[int, ...]) -> str:
     """Place a small dataset, and describe the machine that is farthest from its fill; empty if all are close."""
     names, kinds = zip(*cluster.inventory.named(), strict=True)
     racks = np.repeat(np.arange(cluster.racks), [len(rack) for rack in cluster.inventory.by_rack()])
@@ -79,11 +79,11 @@ def _trial_problem(policy: PlacementPolicy, cluster: ClusterConfig, pangu: Pangu
     try:
         policy = with_spread(policy, pangu, view, pangu.scheme)
         prepare(sim, view, policy, pangu.scheme)
-        if (groups := stated_groups(policy, view)) is not None:
+        if (groups := weigh_groups_by_fill(policy, view)) is not None:
             rows, weights = view.disk_list.server[groups[0]], groups[1] * len(sizes)
         else:
             stream = sim.stream("pangu.placement", "dataset")
-            rows, weights = preloaded(policy, view, pangu, stream, sizes).astype(np.int64), sizes.astype(np.float64)
+            rows, weights = choose_servers(policy, view, pangu, stream, sizes).astype(np.int64), sizes.astype(np.float64)
     except (ScenarioError, SimulatedError):
         # The run reports that in its own terms.
         return ""

@@ -33,7 +33,7 @@ def can_lose(scenario: LintContext, level: str) -> bool:
 
 def rule_of(scenario: LintContext, pangu: PanguConfig, scheme: Redundancy) -> SpreadRule | None:
     """Return the spread rule that the scenario will have for ``scheme``; None if the policy keeps its own."""
-    return rule_for(_policy(scenario), pangu, _view(scenario), scheme)
+    return rule_for(_find_policy(scenario), pangu, _build_view(scenario), scheme)
 
 
 def zonal_disks_fit(scenario: LintContext) -> Iterator[Problem]:
@@ -41,8 +41,8 @@ def zonal_disks_fit(scenario: LintContext) -> Iterator[Problem]:
     pangu, names = scenario.config(PanguConfig), scenario.cluster.zone_names
     if pangu is None or len(names) < 2 or not scenario.is_valid(*_READS) or pangu.spreads_over_zones:
         return
-    view = _view(scenario)
-    policy = _policy(scenario)
+    view = _build_view(scenario)
+    policy = _find_policy(scenario)
     rules = home_rules(policy, pangu, view)
     if regional := [name for zone, name in enumerate(names) if zone not in rules]:
         why = policy.keeps_no_rule or (
@@ -62,11 +62,13 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
     pangu, cluster = scenario.config(PanguConfig), scenario.cluster
     if pangu is None or not scenario.is_valid(*_READS):
         return
-    view = _view(scenario)
-    policy = _policy(scenario)
+    view = _build_view(scenario)
+    policy = _find_policy(scenario)
     machines = int((view.capacity_bytes > 0).sum())
     if pangu.code is not None and pangu.code.width > (disks := int(view.disks.sum())):
-        message = f"{_named(pangu.code)} need as many disks; the cluster has {disks} (add some, or narrow the code)"
+        message = (
+            f"{_format_pieces(pangu.code)} need as many disks; the cluster has {disks} (add some, or narrow the code)"
+        )
         yield scenario.problem(("pangu", "redundancy"), message)
     elif pangu.replicas > machines and (user := _find_user_of_replicas(scenario, pangu)) is not None:
         path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
@@ -77,13 +79,13 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
         message = "the cluster has no zones: add cluster.zones or a zone column to its machine list, or limit racks"
         yield scenario.problem((*_SPREAD, "zone"), message)
     elif cluster.unknown_racks and (level := _find_rack_level(pangu)):
-        message = f"data cannot be spread over {_word(level)}s, since {cluster.explain_unknown_racks()}"
+        message = f"data cannot be spread over {_format_level(level)}s, since {cluster.explain_unknown_racks()}"
         yield scenario.problem((*_SPREAD, level), message)
     else:
-        for scheme in _schemes(pangu)[: 1 if pangu.replicas > machines else None]:
+        for scheme in _list_schemes(pangu)[: 1 if pangu.replicas > machines else None]:
             if (rule := rule_for(policy, pangu, view, scheme)) is None:
                 continue
-            if shortage := _shortage(rule, view, scheme):
+            if shortage := _describe_shortage(rule, view, scheme):
                 yield scenario.problem(_SPREAD, shortage)
                 return
             try:
@@ -94,7 +96,7 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
                 elif kept.pools(view) is not None:
                     kept.prepare(view, scheme.width, Simulation(seed=1).stream("pangu.placement"))
             except ScenarioError as error:
-                why = "" if pangu.spread else f"this cluster needs a spread rule for {_named(scheme)}, and "
+                why = "" if pangu.spread else f"this cluster needs a spread rule for {_format_pieces(scheme)}, and "
                 yield scenario.problem(("pangu", "placement"), f"{why}{error}")
                 return
 
@@ -110,7 +112,7 @@ def policy_knows_the_racks(scenario: LintContext) -> Iterator[Problem]:
     pangu, cluster = scenario.config(PanguConfig), scenario.cluster
     if pangu is None or pangu.spread is not None or not scenario.is_valid(*_READS) or not cluster.unknown_racks:
         return
-    if not _policy(scenario).ignores_racks:
+    if not _find_policy(scenario).ignores_racks:
         yield scenario.problem(
             ("pangu", "placement"),
             f"this policy spreads data over racks, but can only spread it over machines, since "
@@ -123,7 +125,7 @@ def default_rule_keeps_own_methods(scenario: LintContext) -> Iterator[Problem]:
     pangu = scenario.config(PanguConfig)
     if pangu is None or pangu.spread is not None or not scenario.is_valid(*_READS):
         return
-    policy = _policy(scenario)
+    policy = _find_policy(scenario)
     bypassed = _list_bypassed_methods(policy)
     if not bypassed or not policy.spreads_over or "spreads_over" in policy.overridden:
         return
@@ -141,7 +143,7 @@ def own_methods_are_called(scenario: LintContext) -> Iterator[Problem]:
     pangu = scenario.config(PanguConfig)
     if pangu is None or not scenario.is_valid(*_READS):
         return
-    policy = _policy(scenario)
+    policy = _find_policy(scenario)
     name = type(policy).__name__
     if pangu.spread is not None and (bypassed := _list_bypassed_methods(policy)):
         message = f"pangu.spread replaces {' and '.join(bypassed)} of {name}; under a rule, the method chooser decides"
@@ -185,8 +187,8 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
     pangu, cluster = scenario.config(PanguConfig), scenario.cluster
     if pangu is None or not scenario.is_valid(*_READS) or next(rule_can_be_kept(scenario), None):
         return
-    view = _view(scenario)
-    policy = _policy(scenario)
+    view = _build_view(scenario)
+    policy = _find_policy(scenario)
     scheme = pangu.scheme
     rule, spare = rule_for(policy, pangu, view, scheme), scheme.fewest_fatal - 1
     if rule is None:
@@ -197,7 +199,7 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
         for level, limit in rule.limits.items():
             if limit > spare and getattr(pangu.spread, level) is not None and can_lose(scenario, level):
                 message = (
-                    f"the loss of one {_word(level)} can lose data: it may hold {limit} of {_named(scheme)}, "
+                    f"the loss of one {_format_level(level)} can lose data: it may hold {limit} of {_format_pieces(scheme)}, "
                     f"and only {spare} may be lost; {_advise_limit(rule, level, view, scheme)}"
                 )
                 yield scenario.problem((*_SPREAD, level), message)
@@ -205,13 +207,13 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
         if not any(limit > 1 and can_lose(scenario, level) for level, limit in rule.limits.items()):
             return
         survives = [
-            f"{spare // limit} {_word(level)}{'s' * (spare // limit > 1)}"
+            f"{spare // limit} {_format_level(level)}{'s' * (spare // limit > 1)}"
             for level, limit in rule.limits.items()
             if limit <= spare
         ]
-        fatal = [_word(level) for level, limit in rule.limits.items() if limit > spare]
+        fatal = [_format_level(level) for level, limit in rule.limits.items() if limit > spare]
         message = (
-            f"the cluster is too small to keep {_named(scheme)} apart, so they get the most even spread, at most {rule}; "
+            f"the cluster is too small to keep {_format_pieces(scheme)} apart, so they get the most even spread, at most {rule}; "
             f"data survives the loss of any {' or '.join([*survives, f'{spare} disk' + 's' * (spare != 1)])}"
             f"{f', but not of a {fatal[-1]}' if fatal else ''}; state pangu.spread to choose the rule yourself"
         )
@@ -224,15 +226,15 @@ def _advise_limit(rule: SpreadRule, level: str, view: ClusterView, scheme: Redun
     if not spare:
         return "use more redundancy"
     limit: dict[str, Any] = {level: spare}
-    if not _shortage(replace(rule, **limit), view, scheme):
+    if not _describe_shortage(replace(rule, **limit), view, scheme):
         return f"write {level}: {spare}, or use more redundancy"
     count, needed = len(np.unique(domains(view, level)[view.capacity_bytes > 0])), -(-scheme.width // spare)
     if count >= needed:
         return f"the cluster has no room for a limit of {spare}: add hardware, or use more redundancy"
-    return f"surviving it takes at least {needed} {_word(level)}s, and the cluster has {count}"
+    return f"surviving it takes at least {needed} {_format_level(level)}s, and the cluster has {count}"
 
 
-def _shortage(rule: SpreadRule, view: ClusterView, scheme: Redundancy) -> str:
+def _describe_shortage(rule: SpreadRule, view: ClusterView, scheme: Redundancy) -> str:
     """Return why the cluster cannot keep the rule, with the arithmetic; empty if it can."""
     width, space = scheme.width, np.full(view.count, scheme.width)
     room = rule.room(view, space, width)
@@ -242,31 +244,31 @@ def _shortage(rule: SpreadRule, view: ClusterView, scheme: Redundancy) -> str:
     for level, limit in rule.limits.items():
         count = len(np.unique(domains(view, level)[view.capacity_bytes > 0]))
         if count * limit < width:
-            why = f"{count} {_word(level)}{'s' * (count != 1)} x {limit} = {count * limit}"
+            why = f"{count} {_format_level(level)}{'s' * (count != 1)} x {limit} = {count * limit}"
             break
     loosest = SpreadRule(machine=width if scheme.is_code else 1)
     possible = loosest.tightened(view, width, rule.limits)
-    return f"{rule} has no room for {_named(scheme)}: {why}; add hardware, or write spread: {possible}"
+    return f"{rule} has no room for {_format_pieces(scheme)}: {why}; add hardware, or write spread: {possible}"
 
 
-def _schemes(pangu: PanguConfig) -> list[Redundancy]:
+def _list_schemes(pangu: PanguConfig) -> list[Redundancy]:
     return [pangu.scheme] if pangu.code is None else [pangu.code, Replication(pangu.replicas)]
 
 
-def _named(scheme: Redundancy) -> str:
+def _format_pieces(scheme: Redundancy) -> str:
     return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else counted(scheme.width, "replica")
 
 
-def _word(level: str) -> str:
+def _format_level(level: str) -> str:
     return level.replace("_", " ")
 
 
-def _policy(scenario: LintContext) -> PlacementPolicy:
+def _find_policy(scenario: LintContext) -> PlacementPolicy:
     """Return the scenario's placement policy, or the base class if it is unknown."""
     return scenario.create_policy("pangu.placement") or PlacementPolicy()
 
 
-def _view(scenario: LintContext) -> ClusterView:
+def _build_view(scenario: LintContext) -> ClusterView:
     """Return the servers' domains and disks. A capacity is 1 or 0, since only having disks matters here."""
     cluster = scenario.cluster
     by_rack = list(cluster.inventory.by_rack())
@@ -282,7 +284,7 @@ def _view(scenario: LintContext) -> ClusterView:
 def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
     """Warn if faults can take a rack and there is no spare one, so that copies cannot stay on separate racks."""
     pangu, racks = scenario.config(PanguConfig), scenario.cluster.racks
-    if pangu is None or _policy(scenario).ignores_racks or widest_group(pangu)[0] == 1:
+    if pangu is None or _find_policy(scenario).ignores_racks or widest_group(pangu)[0] == 1:
         return
     if not scenario.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
         return
@@ -296,7 +298,7 @@ def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
             f"chunk can have "
             f"its {pieces} on different racks; add a rack",
         )
-    elif racks < width and "rack" not in _policy(scenario).spreads_over and not scenario.cluster.zone_names:
+    elif racks < width and "rack" not in _find_policy(scenario).spreads_over and not scenario.cluster.zone_names:
         # The other policies get the most even spread, which has a warning of its own.
         yield scenario.problem(
             ("cluster", "racks"),
@@ -313,7 +315,7 @@ def widest_group(pangu: PanguConfig) -> tuple[int, str]:
 
 def wants_racks(scenario: LintContext) -> bool:
     """Whether the placement needs as many racks as replicas."""
-    return "rack" in _policy(scenario).spreads_over
+    return "rack" in _find_policy(scenario).spreads_over
 
 
 def power_domains_are_not_zones(scenario: LintContext) -> Iterator[Problem]:

@@ -56,7 +56,7 @@ class BlockHistoryLoad(Load):
     stop: Duration | None = Field(default=None, description="No turn starts after this time. Default: the end.")
 
     @model_validator(mode="after")
-    def _whole_blocks(self) -> BlockHistoryLoad:
+    def _check_whole_blocks(self) -> BlockHistoryLoad:
         if self.file_size % self.block_size:
             raise ValueError(f"blocks of {self.block_size} bytes do not divide a file of {self.file_size}")
         if self.outstanding > self.file_size // self.block_size:

@@ -77,7 +77,7 @@ class ReadLoad(ClientLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return _over_problems(self.over, scope, writes=False)
+        return _check_over(self.over, scope, writes=False)
 
 
 class AppendLoad(ClientLoad):
@@ -108,7 +108,7 @@ class MixRatios(OperationMix, OneValue):
     delete: float = weight("deletions of files written or snapshotted")
 
     @model_validator(mode="after")
-    def _something(self) -> MixRatios:
+    def _check_weights(self) -> MixRatios:
         if self.read + self.write + self.append <= 0:
             raise ValueError("one of read, write and append needs a weight above 0")
         if self.snapshot + self.truncate and not self.append:
@@ -135,7 +135,7 @@ class MixLoad(ClientLoad):
     popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
 
     @model_validator(mode="after")
-    def _sizes_given(self) -> MixLoad:
+    def _check_sizes(self) -> MixLoad:
         if self.ratios.write and self.file_size is None:
             raise ValueError("file_size is needed: ratios.write is above 0")
         if self.ratios.append and self.record_size is None:
@@ -144,7 +144,7 @@ class MixLoad(ClientLoad):
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""
-        return _over_problems(self.over, scope, writes=_writes(self)) if self.ratios.read > 0 else []
+        return _check_over(self.over, scope, writes=_writes(self)) if self.ratios.read > 0 else []
 
 
 class LogHistoryLoad(Load):
@@ -229,7 +229,7 @@ class FileHistoryLoad(HistoryLoad):
         return unscripted(self.script or (), self.clients, tuple(FileHistoryRatios.model_fields))
 
 
-def _over_problems(over: str, scope: LoadScope, *, writes: bool) -> list[str]:
+def _check_over(over: str, scope: LoadScope, *, writes: bool) -> list[str]:
     if over == "dataset":
         has_dataset = "pangu" in scope.configs and scope.configs["pangu"].dataset is not None
         return [] if has_dataset else ["there is no dataset to read: add pangu.dataset, or say over: <name of a load>"]

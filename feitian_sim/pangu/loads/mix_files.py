@@ -46,14 +46,14 @@ def read_mix(path: Path) -> tuple[OnlineMix, TraceAccount]:
     """
     account = TraceAccount(remedy="correct the file")
     name = path.name.removesuffix(".gz")
-    readers = {".trace": _sector_rows, ".csv": _scsi_rows}
+    readers = {".trace": _read_sector_rows, ".csv": _read_scsi_rows}
     suffix = Path(name).suffix
     if suffix in readers:
-        sizes = _of_trace(readers[suffix](path, account), account)
+        sizes = _count_trace_sizes(readers[suffix](path, account), account)
     elif suffix == ".f":
-        sizes = _of_filebench(_text(path), account)
+        sizes = _count_filebench_sizes(_read_text(path), account)
     elif suffix == ".xml":
-        sizes = _of_cosbench(_text(path), account)
+        sizes = _count_cosbench_sizes(_read_text(path), account)
     else:
         raise ScenarioError(f"{path}: not a known form of a mix: .trace, .csv, .f or .xml is needed")
     if not any(sizes.values()):
@@ -61,7 +61,7 @@ def read_mix(path: Path) -> tuple[OnlineMix, TraceAccount]:
     return OnlineMix.model_validate(_mix(sizes)), account
 
 
-def _text(path: Path) -> str:
+def _read_text(path: Path) -> str:
     with open_text(path) as text:
         return text.read()
 
@@ -69,36 +69,36 @@ def _text(path: Path) -> str:
 def _mix(sizes: Sizes) -> dict[str, Any]:
     """Return the operation mix in scenario syntax, with proportions rounded to three significant digits."""
     total = sum(counts.total() for counts in sizes.values())
-    mix: dict[str, Any] = {op: _rounded(counts.total() / total) for op, counts in sizes.items() if counts}
+    mix: dict[str, Any] = {op: _round_share(counts.total() / total) for op, counts in sizes.items() if counts}
     for op, counts in sizes.items():
         if len(counts) == 1:
-            mix[f"{op}_size"] = _reported(*counts)
+            mix[f"{op}_size"] = _format_size(*counts)
         elif counts:
-            shares = [_rounded(counts[size] / counts.total()) for size in sorted(counts)]
+            shares = [_round_share(counts[size] / counts.total()) for size in sorted(counts)]
             mix[f"{op}_size"] = {
                 "kind": "empirical",
-                "values": [_reported(size) for size in sorted(counts)],
+                "values": [_format_size(size) for size in sorted(counts)],
                 "weights": shares,
             }
     return mix
 
 
-def _rounded(share: float) -> float:
+def _round_share(share: float) -> float:
     return float(f"{share:.3g}")
 
 
-def _reported(size_bytes: int) -> str:
+def _format_size(size_bytes: int) -> str:
     return f"{size_bytes // 1024}KiB" if size_bytes % 1024 == 0 else f"{size_bytes}B"
 
 
-def _in_blocks(size_bytes: float) -> int:
+def _round_to_blocks(size_bytes: float) -> int:
     return max(1, -int(-size_bytes // _BLOCK_BYTES)) * _BLOCK_BYTES
 
 
 # Block traces
 
 
-def _sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
+def _read_sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
     for line, (_, _, _, sectors, is_read) in text_rows(path, account, 5, "#"):
         try:
             yield (
@@ -109,7 +109,7 @@ def _sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]
             account.bad(path, line, str(error))
 
 
-def _scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
+def _read_scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
     for line, (op, size) in table_rows(path, account, ("op", "size")):
         try:
             yield {"28": "read", "2a": "write"}.get(op, op), whole(size, "size", 0)
@@ -117,12 +117,12 @@ def _scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
             account.bad(path, line, str(error))
 
 
-def _of_trace(rows: Iterator[tuple[str, int]], account: TraceAccount) -> Sizes:
+def _count_trace_sizes(rows: Iterator[tuple[str, int]], account: TraceAccount) -> Sizes:
     sizes: Sizes = {"read": Counter(), "write": Counter()}
     for op, size_bytes in rows:
         account.rows += 1
         if op in sizes:
-            sizes[op][_in_blocks(size_bytes)] += 1
+            sizes[op][_round_to_blocks(size_bytes)] += 1
         else:
             account.drop(f"command {op} neither reads nor writes")
     for op, counts in sizes.items():
@@ -160,13 +160,13 @@ class _Thread:
         self.files: dict[str, str] = {}
 
 
-def _of_filebench(text: str, account: TraceAccount) -> Sizes:
+def _count_filebench_sizes(text: str, account: TraceAccount) -> Sizes:
     """Count the operations of a Filebench workload by type and size.
 
     All threads are assumed to loop at the same rate, except that a thread waiting on a semaphore loops as often as the
     semaphore allows.
     """
-    filesets, threads = _filebench_threads(_COMMENT.sub("", text))
+    filesets, threads = _parse_filebench_threads(_COMMENT.sub("", text))
     waits = {
         op["name"]: (thread, float(op["value"])) for thread in threads for kind, op in thread.ops if kind == "semblock"
     }
@@ -186,22 +186,22 @@ def _of_filebench(text: str, account: TraceAccount) -> Sizes:
                 continue
             account.kept += 1
             fileset = op.get("filesetname") or thread.files.get(op.get("fd", "1"), "")
-            doing, size_bytes = _FILEBENCH_OPS[kind], _bytes(op.get("iosize", "0"))
+            doing, size_bytes = _FILEBENCH_OPS[kind], _parse_size(op.get("iosize", "0"))
             if kind.endswith("wholefile"):
-                size_bytes = _bytes(filesets[fileset]["size"])
+                size_bytes = _parse_size(filesets[fileset]["size"])
             elif kind == "appendfilerand":
                 account.note("an append of any size up to a limit: half of it")
                 size_bytes /= 2
             if doing == "write" and "log" in fileset:
                 account.note("a write to a log file: an append")
                 doing = "append"
-            size = max(1, int(size_bytes)) if doing == "append" else _in_blocks(size_bytes)
+            size = max(1, int(size_bytes)) if doing == "append" else _round_to_blocks(size_bytes)
             # Counters have whole numbers: a millionth of a loop is precise enough.
             sizes[doing][size] += round(1e6 * thread.rate * float(op.get("iters", "1")))
     return sizes
 
 
-def _filebench_threads(text: str) -> tuple[dict[str, dict[str, str]], list[_Thread]]:
+def _parse_filebench_threads(text: str) -> tuple[dict[str, dict[str, str]], list[_Thread]]:
     known: dict[str, str] = {}
     filesets: dict[str, dict[str, str]] = {}
     threads: list[_Thread] = []
@@ -224,7 +224,7 @@ def _filebench_threads(text: str) -> tuple[dict[str, dict[str, str]], list[_Thre
     return filesets, threads
 
 
-def _bytes(text: str) -> float:
+def _parse_size(text: str) -> float:
     """Parse a Filebench size such as ``16k`` into bytes.
 
     For a distribution such as ``cvar(type=cvar-gamma,parameters=mean:16384;gamma:1.5)``, return its mean.
@@ -248,7 +248,7 @@ _WORK = re.compile(
 _SIZE = re.compile(r"sizes=c\((\d+)\)([KMG]?)B")
 
 
-def _of_cosbench(text: str, account: TraceAccount) -> Sizes:
+def _count_cosbench_sizes(text: str, account: TraceAccount) -> Sizes:
     """Count the reads and writes of a COSBench workload by size.
 
     Reads have the size of the objects written in the prepare stage.
@@ -265,5 +265,5 @@ def _of_cosbench(text: str, account: TraceAccount) -> Sizes:
             account.drop(f"{op} has no size")
             continue
         account.kept += 1
-        sizes[op][_in_blocks(int(size[1]) * 1000 ** " KMG".index(size[2] or " "))] += int(ratio)
+        sizes[op][_round_to_blocks(int(size[1]) * 1000 ** " KMG".index(size[2] or " "))] += int(ratio)
     return sizes

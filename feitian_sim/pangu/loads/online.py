@@ -70,9 +70,9 @@ class OnlineProcesses:
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
-        self._sim.process(run_and_report(process.operation(*self._drawn(draws)), ended))
+        self._sim.process(run_and_report(process.operation(*self._draw_operation(draws)), ended))
 
-    def _drawn(self, draws: Stream) -> tuple[str, int, float]:
+    def _draw_operation(self, draws: Stream) -> tuple[str, int, float]:
         """Sample an operation; return its type, its size in bytes, and its relative offset in the file (0 to 1)."""
         ends = list(accumulate(getattr(self._mix, op) for op in _OPS))
         chosen = draws.uniform() * ends[-1]
@@ -102,13 +102,13 @@ class _Process:
             make = self._client.create_log if self._config.appends_to == "log" else self._client.create
             self._log, self._log_path = yield from self._create_with_retries("log", make)
         if self._mix.read or self._mix.write or self._mix.flush:
-            self._blocks, _ = yield from self._create_with_retries("blocks", self._new_blocks)
+            self._blocks, _ = yield from self._create_with_retries("blocks", self._create_block_file)
         self._client.load = load
         if self._mix.append and self._log is not None:
             self._log.load = load
         self._made.succeed()
 
-    def _new_blocks(self, path: str) -> Steps:
+    def _create_block_file(self, path: str) -> Steps:
         """Create a random access file, and fill it sequentially."""
         block_bytes = self._config.block_size
         size_bytes = self._config.file_size - self._config.file_size % block_bytes

@@ -47,7 +47,7 @@ class OnlineMix(OperationMix, OneValue):
         return expand_preset(keys, {name: named.mix for name, named in MIXES.items()})
 
     @model_validator(mode="after")
-    def _something(self) -> OnlineMix:
+    def _check_weights(self) -> OnlineMix:
         if not self.append + self.read + self.write:
             raise ValueError("one of append, read and write needs a weight above 0")
         return self
@@ -72,7 +72,7 @@ class NamedMix:
     mix: dict[str, Any]
 
 
-def _sizes(shares: Mapping[str, float]) -> dict[str, Any]:
+def _describe_sizes(shares: Mapping[str, float]) -> dict[str, Any]:
     return {"kind": "empirical", "values": list(shares), "weights": list(shares.values())}
 
 
@@ -91,7 +91,7 @@ MIXES: Mapping[str, NamedMix] = MappingProxyType(
                 "read": 0.631,
                 "write": 0.369,
                 "read_size": "8KiB",
-                "write_size": _sizes({"4KiB": 0.0195, "8KiB": 0.935, "16KiB": 0.0453}),
+                "write_size": _describe_sizes({"4KiB": 0.0195, "8KiB": 0.935, "16KiB": 0.0453}),
             },
         ),
         "virtual-disk": NamedMix(
@@ -100,8 +100,8 @@ MIXES: Mapping[str, NamedMix] = MappingProxyType(
             {
                 "read": 0.399,
                 "write": 0.601,
-                "read_size": _sizes({"4KiB": 0.0564, "8KiB": 0.382, "60KiB": 0.0563, "64KiB": 0.505}),
-                "write_size": _sizes(
+                "read_size": _describe_sizes({"4KiB": 0.0564, "8KiB": 0.382, "60KiB": 0.0563, "64KiB": 0.505}),
+                "write_size": _describe_sizes(
                     {"4KiB": 0.384, "8KiB": 0.0787, "16KiB": 0.0431, "60KiB": 0.0665, "64KiB": 0.257, "68KiB": 0.171}
                 ),
             },
@@ -120,7 +120,7 @@ MIXES: Mapping[str, NamedMix] = MappingProxyType(
 )
 
 
-def _named(value: Any) -> Any:
+def _resolve_mix_name(value: Any) -> Any:
     if not isinstance(value, str):
         return value
     if value not in MIXES:
@@ -128,12 +128,14 @@ def _named(value: Any) -> Any:
     return MIXES[value].mix
 
 
-def _form(value: Any) -> str:
+def _classify_mix(value: Any) -> str:
     return "file" if isinstance(value, MixFile) or (isinstance(value, dict) and "file" in value) else "mix"
 
 
 Mix = Annotated[
-    Annotated[OnlineMix, Tag("mix")] | Annotated[MixFile, Tag("file")], Discriminator(_form), BeforeValidator(_named)
+    Annotated[OnlineMix, Tag("mix")] | Annotated[MixFile, Tag("file")],
+    Discriminator(_classify_mix),
+    BeforeValidator(_resolve_mix_name),
 ]
 
 

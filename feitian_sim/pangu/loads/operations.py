@@ -41,7 +41,7 @@ class Operations:
 
     def next(self) -> Planned:
         """The next operation."""
-        op = self._op()
+        op = self._choose_op()
         size = _size_of(self._config, op)
         # At least one byte: a distribution that starts at 0 must not produce empty operations.
         size_bytes = None if size is None else max(1, size.sample(self._streams(f"{op} size")))
@@ -50,7 +50,7 @@ class Operations:
         part = op == "truncate" or (op == "read" and size_bytes is not None)
         return Planned(op, size_bytes, file_uniform, self._streams(f"{op} offset").uniform() if part else 0.0)
 
-    def _op(self) -> Op:
+    def _choose_op(self) -> Op:
         match self._config:
             case WriteLoad():
                 return "write"
@@ -59,9 +59,9 @@ class Operations:
             case AppendLoad():
                 return "append"
             case MixLoad():
-                return self._mixed(self._config)
+                return self._draw_from_mix(self._config)
 
-    def _mixed(self, config: MixLoad) -> Op:
+    def _draw_from_mix(self, config: MixLoad) -> Op:
         total, ends = 0.0, list[tuple[Op, float]]()
         for op in _OPS:
             weight: float = getattr(config.ratios, op)

@@ -405,7 +405,7 @@ class ChunkRequests:
         """Return the number of replicas that must store a write before it is acknowledged."""
         replicas = self._context.replicas
         is_direct = chunk in self._context.state.chunks.direct
-        return self._context.config.log_file.needed(replicas) if is_direct else replicas
+        return self._context.config.log_file.count_needed_replicas(replicas) if is_direct else replicas
 
     def _end_new(self, chunk: int, grant: Grant) -> list[Effect]:
         if chunk in self._context.state.chunks.direct:

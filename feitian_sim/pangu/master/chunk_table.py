@@ -16,8 +16,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.columns import Column, constant, counted, grown, narrowest, written
-from feitian_sim.pangu.dataset import with_parities
+from feitian_sim.pangu.columns import Column, constant, count_values, grow_column, narrowest, write_value
+from feitian_sim.pangu.dataset import append_parities
 from feitian_sim.pangu.master.stripe_table import StripeTable
 from feitian_sim.pangu.redundancy import Redundancy
 
@@ -111,8 +111,8 @@ class ChunkTable:
             self.first_servers[chunk] = servers
         self._grow(chunk + 1)
         self.count = max(self.count, chunk + 1)
-        self._version = written(self._version, chunk, 1)
-        self._present = written(self._present, chunk, True)
+        self._version = write_value(self._version, chunk, 1)
+        self._present = write_value(self._present, chunk, True)
 
     def load(self, lengths: npt.NDArray[np.signedinteger]) -> None:
         """Load sealed chunks of version 1 into an empty table, without copying the ``lengths`` array.
@@ -122,7 +122,7 @@ class ChunkTable:
         assert not self.count, "a dataset is loaded into an empty table"
         if self.stripes is not None:
             self.stripes.load(len(lengths))
-            lengths = with_parities(lengths, self.stripes.code)
+            lengths = append_parities(lengths, self.stripes.code)
         self._coded = constant(self.stripes is not None, len(lengths), np.bool_)
         self.count = self.preloaded = len(lengths)
         self._version = constant(1, self.count, np.int8)
@@ -135,8 +135,8 @@ class ChunkTable:
         if block_bytes:
             self.blocks[chunk] = BlockChunk(block_bytes)
             self._unplaced[chunk] = None
-        self._length = written(self._length, chunk, length_bytes)
-        self._sealed = written(self._sealed, chunk, True)
+        self._length = write_value(self._length, chunk, length_bytes)
+        self._sealed = write_value(self._sealed, chunk, True)
         self.direct.pop(chunk, None)
         self.settled.append(chunk)
 
@@ -154,7 +154,7 @@ class ChunkTable:
             self.add(parity)
             self.seal(parity, longest)
         for chunk in members:
-            self._coded = written(self._coded, chunk, True)
+            self._coded = write_value(self._coded, chunk, True)
         self.settled += members[:data_count]
         self.stripes.add(members, servers)
 
@@ -168,7 +168,7 @@ class ChunkTable:
             self.blocks[chunk] = replace(self.blocks[chunk], servers=servers)
             self._unplaced.pop(chunk, None)
         assert version > self._version[chunk], f"chunk {chunk}: version {version} after {self._version[chunk]}"
-        self._version = written(self._version, chunk, version)
+        self._version = write_value(self._version, chunk, version)
         self.raised.append(chunk)
 
     def share(self, chunks: Collection[int]) -> None:
@@ -192,7 +192,7 @@ class ChunkTable:
             gone = self.stripes.delete(chunk)
             self.settled += gone
         for removed in gone:
-            self._present = written(self._present, removed, False)
+            self._present = write_value(self._present, removed, False)
             self.first_servers.pop(removed, None)
         self.direct.pop(chunk, None)
         self.blocks.pop(chunk, None)
@@ -235,9 +235,9 @@ class ChunkTable:
     def _grow(self, rows: int) -> None:
         if rows > len(self._version):
             for name in ("_version", "_length", "_sealed", "_present"):
-                setattr(self, name, grown(getattr(self, name), rows))
+                setattr(self, name, grow_column(getattr(self, name), rows))
             longer = len(self._version)
-            self._coded = constant(False, longer, np.bool_) if self.stripes is None else grown(self._coded, longer)
+            self._coded = constant(False, longer, np.bool_) if self.stripes is None else grow_column(self._coded, longer)
 
 
 class Locations:
@@ -265,9 +265,9 @@ class Locations:
     def cover(self, rows: int) -> None:
         """Ensure that there is a row for every chunk below ``rows``."""
         if rows > len(self._live):
-            self._servers = grown(self._servers, rows, _NOWHERE)
-            self._live = grown(self._live, rows)
-            self._absent = grown(self._absent, rows)
+            self._servers = grow_column(self._servers, rows, _NOWHERE)
+            self._live = grow_column(self._live, rows)
+            self._absent = grow_column(self._absent, rows)
 
     def live(self, count: int) -> Counts:
         """Return the number of known good replicas for each of the first ``count`` chunks."""
@@ -359,7 +359,7 @@ class Locations:
             self._servers = np.pad(self._servers, ((0, 0), (0, self._width - servers.shape[1])), constant_values=_NOWHERE)
         self._live = np.full(len(servers), servers.shape[1], dtype=np.int8)
         self._absent = np.zeros(len(servers), dtype=np.int8)
-        self._held = dict(enumerate(counted(servers, int(servers.max()) + 1).tolist()))
+        self._held = dict(enumerate(count_values(servers, int(servers.max()) + 1).tolist()))
 
     def _note(self, chunks: Collection[int], server: int, more: int) -> None:
         """Change the replica count of ``server`` by ``more``, and mark these chunks as changed."""

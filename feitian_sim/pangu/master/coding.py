@@ -31,7 +31,7 @@ from feitian_sim.pangu.master.log_records import ChunksReserved, StripeAdded
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.messages.master import CloneFailed
 from feitian_sim.pangu.messages.stripes import NONE, EncodeStripe, StripeEncoded, StripePlace
-from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
+from feitian_sim.pangu.placement.policy import PlacementImpossible, place_checked
 from feitian_sim.pangu.reads.suspects import SuspectList
 
 #: The timeout of an attempt, as a multiple of the time that its bytes take at the coding rate.
@@ -158,7 +158,7 @@ class Coder:
         lengths: list[int] = table.lengths[data].tolist()
         avoided = self._suspects.avoided(now_ns)
         try:
-            servers = chosen(
+            servers = place_checked(
                 context.stripe_policy, context.view, code.width, self._stream, exclude=avoided, size_bytes=max(lengths)
             )
         except PlacementImpossible as error:

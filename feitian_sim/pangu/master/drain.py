@@ -21,7 +21,14 @@ from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.moves import Moves
-from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen, explain_full, possible_targets
+from feitian_sim.pangu.placement.policy import (
+    Ints,
+    PlacementImpossible,
+    Servers,
+    explain_full,
+    place_checked,
+    possible_targets,
+)
 from feitian_sim.pangu.rebalance import Move, keeps_rule
 from feitian_sim.pangu.recovery.blocked_backfills import Block
 
@@ -220,7 +227,7 @@ class Drains:
                 return None
             busy = np.flatnonzero(~restricted).tolist()
         try:
-            (target,) = chosen(
+            (target,) = place_checked(
                 policy,
                 context.view.limit_fill(context.view.copy_limit),
                 1,

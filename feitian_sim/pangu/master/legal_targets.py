@@ -10,7 +10,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.config.throttle import REBUILD_PROPOSALS
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy, chosen, obeying
+from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy, obeying, place_checked
 from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import keeps_rule
 
@@ -84,7 +84,7 @@ def choose_free_target(
         if policy.rule is None:
             is_excluded[list(holders)] = False
         exclude = np.flatnonzero(is_excluded).tolist()
-        (server,) = chosen(policy, view, 1, stream, exclude=exclude, existing=holders, size_bytes=size_bytes)
+        (server,) = place_checked(policy, view, 1, stream, exclude=exclude, existing=holders, size_bytes=size_bytes)
         return int(server)
 
     if not (allowed & ~free).any():

@@ -18,7 +18,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
 from feitian_sim.pangu.master.moves import Moves
-from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, chosen
+from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, place_checked
 from feitian_sim.pangu.rebalance import Move
 
 #: Maximum number of chunks that wait for slots and are examined in one search.
@@ -149,7 +149,9 @@ class MisplacedChunks:
             exclude = np.flatnonzero(~best | self._moves.find_busy_targets("misplaced")).tolist()
             if self._moves.reader("misplaced", holders, chunk) is None:
                 raise PlacementImpossible("all holders are busy")
-            (target,) = chosen(policy, view, 1, self._stream, exclude=exclude, existing=rest, size_bytes=size_bytes)
+            (target,) = place_checked(
+                policy, view, 1, self._stream, exclude=exclude, existing=rest, size_bytes=size_bytes
+            )
             reader = self._moves.reader("misplaced", holders, chunk, int(target))
             assert reader is not None
             return Move(chunk, source, int(target), size_bytes), reader

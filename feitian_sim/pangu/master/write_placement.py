@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen, distinct
+from feitian_sim.pangu.placement.policy import PlacementImpossible, distinct, place_checked
 
 
 class WriteGroup(NamedTuple):
@@ -40,11 +40,11 @@ def place_at_least(
     A policy may crowd replicas while failure domains are down. That is accepted only if too few legal servers are left.
     """
     if minimum >= width:
-        return chosen(policy, view, width, stream, **requested)
+        return place_checked(policy, view, width, stream, **requested)
     crowded: tuple[int, ...] = ()
     for count in range(width, minimum - 1, -1):
         try:
-            servers = chosen(policy, view, count, stream, **requested)
+            servers = place_checked(policy, view, count, stream, **requested)
         except PlacementImpossible:
             if count == minimum and not crowded:
                 raise
@@ -60,7 +60,7 @@ def find_replacement(
 ) -> int | None:
     """Return a legal server for one more piece beside those on ``existing``; None if there is none."""
     try:
-        (server,) = chosen(policy, view, 1, stream, existing=existing, **requested)
+        (server,) = place_checked(policy, view, 1, stream, existing=existing, **requested)
     except PlacementImpossible:
         return None
     if policy.rule is None and not policy.satisfied(view, existing):

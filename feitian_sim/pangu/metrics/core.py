@@ -36,8 +36,8 @@ from feitian_sim.pangu.facts.core import SERVICES
 from feitian_sim.pangu.metrics.periods import LEADERSHIP, RepairRequests
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
+    measure_restore_s,
     repair_bytes_per_s,
-    restored_s,
     time_at_risk_s,
 )
 from feitian_sim.replog.metrics import create_elections_metric
@@ -64,7 +64,9 @@ _REPAIR_HEADLINES: dict[str, tuple[str, ...]] = {
 # Operations of clients
 
 
-def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False) -> Callable[[Tables], Measured]:
+def _restrict_to_clients(
+    compute: Callable[[Tables], Measured], *, services: bool = False
+) -> Callable[[Tables], Measured]:
     """Restrict metric ``compute`` to workload operations or, with ``services``, to setup and service ones."""
 
     def measured(tables: Tables) -> Measured:
@@ -247,13 +249,13 @@ def replicas_unaccounted(tables: Tables) -> Measured:
     return float(np.max(np.abs(gaps))) if len(gaps) else None
 
 
-def acknowledged_lost(tables: Tables) -> Measured:
+def count_acknowledged_lost(tables: Tables) -> Measured:
     """Return the number of files that have lost acknowledged data or metadata, as of the last sample."""
     names, contents = (tables.last("pangu.acknowledged_files", column) for column in ("lost_metadata", "lost_bytes"))
     return None if names is None or contents is None else names + contents
 
 
-def _named(op: str) -> str:
+def _format_op(op: str) -> str:
     return op.replace("-", "_")
 
 
@@ -288,13 +290,13 @@ METRICS: tuple[Metric, ...] = (
     ),
     *(
         Metric(
-            f"pangu.{_named(op)}_latency_s",
+            f"pangu.{_format_op(op)}_latency_s",
             "s",
             f"Time from a client's call to its end, retries and waits included, of each {op} of a load that "
             f"ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
             "ended (run.unfinished) counts with the time until the end of the run. In the batched model, each "
             "pangu.operation_bin counts as the operations that it stands for. " + FAILURES_COUNT,
-            _of_clients(partial(latency_s, op)),
+            _restrict_to_clients(partial(latency_s, op)),
             label=f"Pangu {op.replace('-', ' ')} latency",
             category="duration",
             better="lower",
@@ -312,7 +314,7 @@ METRICS: tuple[Metric, ...] = (
         "end of the run. Operations that span the end of the warm-up or of the run count in part "
         "(pangu.progress), failed ones not at all. Those of the platform's services are in "
         "pangu.service_write_bytes_per_s.",
-        _of_clients(partial(bytes_per_s, ("write", "append"))),
+        _restrict_to_clients(partial(bytes_per_s, ("write", "append"))),
         label="Pangu write throughput",
         category="rate",
         better="higher",
@@ -323,7 +325,7 @@ METRICS: tuple[Metric, ...] = (
         "B/s",
         "As pangu.write_bytes_per_s, of the loads' reads. Those of the platform's services are in "
         "pangu.service_read_bytes_per_s.",
-        _of_clients(partial(bytes_per_s, ("read",))),
+        _restrict_to_clients(partial(bytes_per_s, ("read",))),
         label="Pangu read throughput",
         category="rate",
         better="higher",
@@ -331,13 +333,13 @@ METRICS: tuple[Metric, ...] = (
     ),
     *(
         Metric(
-            f"pangu.repair_{_named(op)}_latency_s",
+            f"pangu.repair_{_format_op(op)}_latency_s",
             "s",
-            f"pangu.{_named(op)}_latency_s of the operations that started during a repair: from each detection of a "
+            f"pangu.{_format_op(op)}_latency_s of the operations that started during a repair: from each detection of a "
             "loss, plus pangu.repair.delay, to the end of its last copy (pangu.repair) or of the run. An operation that "
             "was open when a fault or another trigger began counts as if it had started then. If one began during the "
             "warm-up, the operations of the warm-up count too, as in the table of segments.",
-            _of_clients(partial(repair_latency_s, op)),
+            _restrict_to_clients(partial(repair_latency_s, op)),
             label=f"{op.replace('-', ' ')} latency under repair",
             category="duration",
             better="lower",
@@ -354,7 +356,7 @@ METRICS: tuple[Metric, ...] = (
             f"Bytes of the operations ({', '.join(ops)}) that belong to no load of Pangu, over the time after the "
             "warm-up in which any load was active: the traffic of jobs, tables, objects and virtual disks. "
             "Repairs and moves do not count.",
-            _of_clients(partial(service_bytes_per_s, ops), services=True),
+            _restrict_to_clients(partial(service_bytes_per_s, ops), services=True),
             label=f"Pangu {name}s by services",
             category="rate",
         )
@@ -365,7 +367,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Operations of the loads that failed after the warm-up (pangu.operation with ok=false): the client gave up at "
         "its deadline, or the request was rejected for good. Operations of set-up and of services do not count.",
-        _of_clients(operations_failed),
+        _restrict_to_clients(operations_failed),
         label="failed Pangu operations",
         category="failure",
         better="lower",
@@ -375,7 +377,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.operations_open_count",
         "",
         "Operations of the loads that had started and not ended when the run did (run.unfinished).",
-        _of_clients(operations_open),
+        _restrict_to_clients(operations_open),
         label="Pangu operations in flight",
         category="level",
     ),
@@ -385,7 +387,7 @@ METRICS: tuple[Metric, ...] = (
         "The longest time for which an operation of a load made no progress: the largest pangu.client_paused.pause_s, "
         "from the first failed attempt until data was read or is durable, the operation ended or the run ended. "
         "Pauses that end within the warm-up are left out. The batched model does not measure it.",
-        _of_clients(longest_pause_s),
+        _restrict_to_clients(longest_pause_s),
         label="longest time without progress of a Pangu operation",
         category="failure",
         cumulative=False,
@@ -423,7 +425,7 @@ METRICS: tuple[Metric, ...] = (
         "The part of pangu.time_at_risk_s from the detection of a loss (server declared dead, replicas reported lost or "
         "corrupt) to the end of its last repair, summed over all incidents. If replicas are still missing at the end of "
         "the run, the time until then is a lower bound.",
-        restored_s,
+        measure_restore_s,
         label="repair after detection",
         category="duration",
         cumulative=True,
@@ -612,7 +614,7 @@ METRICS: tuple[Metric, ...] = (
         "Files with acknowledged writes or appends whose name or chunks are not in the master's durable log, plus files "
         "with an acknowledged extent that no working disk holds undamaged, at the end of the run (counted on the disks "
         "themselves: the last pangu.acknowledged_files, lost_metadata + lost_bytes).",
-        acknowledged_lost,
+        count_acknowledged_lost,
         label="files with lost writes",
         category="loss",
         measured_with=("pangu.acknowledged_files",),

@@ -37,7 +37,7 @@ def _move_total(amount: float, tables: Tables) -> float:
     return tables.bounded(tables.bounded(amount, _MOVE), "pangu.drained")
 
 
-def _moved_bytes(tables: Tables, **values: object) -> float:
+def _sum_moved_bytes(tables: Tables, **values: object) -> float:
     return sum(tables.total(kind, "size_bytes", **values) for kind in (_MOVE, _BATCH))
 
 
@@ -73,27 +73,27 @@ def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
         starts_s, ends_s = _find_balancing(tables, ended_s)
     else:
         ordered_s, drained_s = (tables.column("pangu.drained", name) for name in ("started_s", "time_s"))
-        starts_s, ends_s = _with_open(tables, ordered_s, drained_s, "pangu.drained")
+        starts_s, ends_s = _add_unfinished(tables, ordered_s, drained_s, "pangu.drained")
     if not len(starts_s):
         return None
-    active = _merged(*_with_open(tables, started_s, ended_s, _MOVE, reason), tables.duration_s)
+    active = _merge_periods(*_add_unfinished(tables, started_s, ended_s, _MOVE, reason), tables.duration_s)
     return MoveSummary(
-        periods_s=_merged(starts_s, ends_s, tables.duration_s),
+        periods_s=_merge_periods(starts_s, ends_s, tables.duration_s),
         is_finished=bool(np.isfinite(ends_s).all()),
         moves=tables.count(_MOVE, reason=reason) + int(tables.total(_BATCH, "moves", reason=reason)),
-        size_bytes=_moved_bytes(tables, reason=reason),
+        size_bytes=_sum_moved_bytes(tables, reason=reason),
         active_s=fsum(end_s - start_s for start_s, end_s in active),
     )
 
 
-def _with_open(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:
+def _add_unfinished(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:
     """Add the unfinished work of a kind to the starts and ends. Its end is infinite."""
     still = tables.durations(None, ends_as, *what)
     open_s = np.zeros(0) if still is None else still.open
     return np.append(starts_s, tables.duration_s - open_s), np.append(ends_s, np.full(len(open_s), np.inf))
 
 
-def _merged(starts_s: Floats, ends_s: Floats, until_s: float) -> tuple[tuple[float, float], ...]:
+def _merge_periods(starts_s: Floats, ends_s: Floats, until_s: float) -> tuple[tuple[float, float], ...]:
     """Return the union of periods, cut at ``until_s``, as disjoint periods in order."""
     order = np.argsort(starts_s, kind="stable")
     starts_s, ends_s = starts_s[order], np.minimum(np.maximum.accumulate(ends_s[order]), until_s)
@@ -152,8 +152,8 @@ def measure_paused_s(tables: Tables) -> float:
 
 def find_blocked_drains(tables: Tables) -> dict[str, str]:
     """Return the reason for each server whose drain was blocked, and has neither ended nor been cancelled since."""
-    blocked, drained = (_latest(tables, kind, "server") for kind in ("pangu.drain_blocked", "pangu.drained"))
-    added = _latest(tables, "operations.requested", "machine", action="add")
+    blocked, drained = (_find_latest_times(tables, kind, "server") for kind in ("pangu.drain_blocked", "pangu.drained"))
+    added = _find_latest_times(tables, "operations.requested", "machine", action="add")
     reasons = tables.lookup("pangu.drain_blocked", "server", "reason")
     return {
         server: reasons[server]
@@ -162,19 +162,19 @@ def find_blocked_drains(tables: Tables) -> dict[str, str]:
     }
 
 
-def balancing_s(tables: Tables) -> Measured:
+def measure_balancing_s(tables: Tables) -> Measured:
     """Return the seconds from the operations that unbalanced the cluster until it was balanced."""
     summary = summarize_moves("balance", tables)
     return None if summary is None else summary.duration_s
 
 
-def _rate(reason: str, tables: Tables) -> Measured:
+def _compute_move_rate(reason: str, tables: Tables) -> Measured:
     summary = summarize_moves(reason, tables)
     return None if summary is None else summary.bytes_per_s
 
 
 def _balance_total(tables: Tables) -> float:
-    size_bytes, states = _moved_bytes(tables, reason="balance"), tables.column(_PLANNED, "state")
+    size_bytes, states = _sum_moved_bytes(tables, reason="balance"), tables.column(_PLANNED, "state")
     return AtLeast(size_bytes) if len(states) and states[-1] != "balanced" else size_bytes
 
 
@@ -182,9 +182,9 @@ def servers_joining(tables: Tables) -> Measured:
     """Return the number of machines that were off when added and whose chunk server has not registered yet."""
     if not tables.count("operations.requested", action="add"):
         return None
-    added = _latest(tables, "operations.requested", "machine", action="add")
-    off = _latest(tables, "hardware.machine_switched_off", "machine")
-    joined, returned = (_latest(tables, kind, "server") for kind in ("pangu.joined", "pangu.server_returned"))
+    added = _find_latest_times(tables, "operations.requested", "machine", action="add")
+    off = _find_latest_times(tables, "hardware.machine_switched_off", "machine")
+    joined, returned = (_find_latest_times(tables, kind, "server") for kind in ("pangu.joined", "pangu.server_returned"))
     there = {machine: max(joined.get(machine, -1.0), returned.get(machine, -1.0)) for machine in added}
     return float(sum(there[machine] < off.get(machine, np.inf) <= at_s for machine, at_s in added.items()))
 
@@ -195,18 +195,18 @@ def drains_unfinished(tables: Tables) -> float:
     return float(tables.count("pangu.drain_started") - tables.count("pangu.drained") + len(waiting or ()))
 
 
-def _latest(tables: Tables, kind: str, machine: str, /, **values: object) -> dict[str, float]:
+def _find_latest_times(tables: Tables, kind: str, machine: str, /, **values: object) -> dict[str, float]:
     """Return the time of the last fact of ``kind`` for each machine; ``machine`` is the column to group by."""
     found = rows(tables.columns(kind), **values)
     return dict(zip(found[machine].tolist(), found["time_s"].tolist(), strict=True)) if found else {}
 
 
-def _spread(tables: Tables) -> float | None:
+def _find_final_spread(tables: Tables) -> float | None:
     maximum, minimum = (tables.last(_BALANCE, column) for column in ("maximum", "minimum"))
     return None if maximum is None or minimum is None else maximum - minimum
 
 
-def _widest(tables: Tables) -> Measured:
+def _find_max_spread(tables: Tables) -> Measured:
     samples = tables.columns(_BALANCE)
     return float(np.max(samples["maximum"] - samples["minimum"])) if samples else None
 
@@ -216,7 +216,7 @@ def _count_hot_copies(kind: str, tables: Tables) -> Measured:
     return float(tables.count(kind)) if tables.count(_HOT) or tables.count("pangu.hot_copy_made") else None
 
 
-def _hot(tables: Tables) -> Measured:
+def _count_hot_chunks(tables: Tables) -> Measured:
     found = tables.columns(_HOT)
     return float(len(np.unique(found["chunk"]))) if found else None
 
@@ -238,7 +238,7 @@ METRICS: tuple[Metric, ...] = (
         "B",
         "Bytes of all replicas that were moved between servers (pangu.move, pangu.move_batch: sum of size_bytes). A "
         "lower bound while a move or a drain is unfinished.",
-        lambda tables: _move_total(_moved_bytes(tables), tables),
+        lambda tables: _move_total(_sum_moved_bytes(tables), tables),
         label="data drained or rebalanced",
         category="total",
         better="lower",
@@ -302,7 +302,7 @@ METRICS: tuple[Metric, ...] = (
         "the end of its last move (pangu.balance_planned, pangu.move). Pauses count, and periods between which the "
         "cluster was balanced are added up. Placement groups that move in a run with only losses do not count. A "
         "lower bound if something is left to move at the end of the run.",
-        balancing_s,
+        measure_balancing_s,
         label="rebalancing time",
         category="duration",
         cumulative=True,
@@ -314,7 +314,7 @@ METRICS: tuple[Metric, ...] = (
             f"pangu.{reason}_bytes_per_s",
             "B/s",
             f"Bytes of the completed moves with reason={reason} (pangu.move, pangu.move_batch), over {duration}.",
-            partial(_rate, reason),
+            partial(_compute_move_rate, reason),
             label=label,
             category="rate",
             better="higher",
@@ -436,7 +436,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         "pangu.used_max_ratio less pangu.used_min_ratio: the difference between the fullest and the emptiest server at "
         "the end of the run.",
-        _spread,
+        _find_final_spread,
         label="disk use spread",
         category="share",
         better="lower",
@@ -446,7 +446,7 @@ METRICS: tuple[Metric, ...] = (
         "ratio",
         f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: maximum - "
         "minimum).",
-        _widest,
+        _find_max_spread,
         label="peak disk use spread",
         category="share",
         better="lower",
@@ -456,7 +456,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.hot_chunks_count",
         "",
         "Chunks that were read so much that they got temporary copies (pangu.chunk_hot).",
-        _hot,
+        _count_hot_chunks,
         label="hot chunks",
         category="total",
     ),

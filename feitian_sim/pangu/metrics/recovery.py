@@ -141,7 +141,7 @@ def critical_group_s(tables: Tables) -> float:
     return AtLeast(total_s) if tables.last(AtRisk.kind, "critical_groups") else total_s
 
 
-def restored_s(tables: Tables) -> float | None:
+def measure_restore_s(tables: Tables) -> float | None:
     """Return the seconds at risk in the periods of repair; a lower bound if replicas are missing. None without either."""
     risks_s = find_risk_periods_s(tables)
     repairs_s = find_repair_periods_s(tables)

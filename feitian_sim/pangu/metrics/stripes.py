@@ -25,14 +25,14 @@ def _space_ratio(part: str, whole: str) -> Callable[[Tables], Measured]:
     return lambda tables: ratio(tables.last(_SPACE, part) or 0.0, tables.last(_SPACE, whole) or 0.0)
 
 
-def _degraded_reads(tables: Tables) -> Mapping[str, Column]:
+def _select_degraded_reads(tables: Tables) -> Mapping[str, Column]:
     """Return the degraded reads after the warm-up as weighted rows; the batched model marks them in its histograms."""
     if not tables.count(_BIN):
         return tables.settled(_DEGRADED)
     return with_bins(tables).settled("pangu.operation", degraded=True, ok=True)
 
 
-def _where_configured(metric: Metric) -> Metric:
+def _restrict_to_codes(metric: Metric) -> Metric:
     # Of these metrics, the batched model measures only the degraded reads.
     kinds = (_SPACE, _BIN) if metric.id.startswith(_DEGRADED) else (_SPACE,)
     return replace(
@@ -89,7 +89,7 @@ _METRICS: tuple[Metric, ...] = (
         "",
         "Reads of a part of a chunk that a client has decoded from other pieces (pangu.degraded_read). In the batched "
         "model, the reads that had to decode (pangu.operation_bin with degraded=true). After the warm-up.",
-        lambda tables: float(request_count(_degraded_reads(tables))),
+        lambda tables: float(request_count(_select_degraded_reads(tables))),
         label="degraded reads",
         category="total",
         better="lower",
@@ -102,7 +102,7 @@ _METRICS: tuple[Metric, ...] = (
         "timeouts included. One that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
-        lambda tables: latencies(_degraded_reads(tables), tables, _DEGRADED),
+        lambda tables: latencies(_select_degraded_reads(tables), tables, _DEGRADED),
         label="degraded read latency",
         category="duration",
         better="lower",
@@ -140,4 +140,4 @@ _METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
 )
-METRICS: tuple[Metric, ...] = tuple(map(_where_configured, _METRICS))
+METRICS: tuple[Metric, ...] = tuple(map(_restrict_to_codes, _METRICS))

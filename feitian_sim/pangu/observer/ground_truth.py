@@ -40,7 +40,7 @@ from feitian_sim.pangu.facts.trace import (
     ReplicaDropped,
     ReplicasStatus,
     SpaceStatus,
-    damaged_chunks,
+    parse_damaged_chunks,
 )
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
 from feitian_sim.pangu.master.context import MasterContext
@@ -118,7 +118,7 @@ class GroundTruth:
 
     def intact_replicas(self, state: MasterState) -> Counts:
         """Return each chunk's number of undamaged, current replicas on servers that serve (:mod:`.risk`)."""
-        return self._risk.count.refreshed(state)
+        return self._risk.count.count_replicas(state)
 
     def shortfall(self) -> Shortfall:
         """The chunks that are under-replicated on servers that serve (:mod:`.risk`)."""
@@ -182,10 +182,10 @@ class GroundTruth:
         """Publish, at the end of the run, whether all stored chunks and acknowledged writes have survived."""
         if self._sim.facts.wants(Survival):
             self._sim.emit(self.survival())
-        for broken in self._acknowledged_losses() if self._sim.facts.wants(AcknowledgedLoss) else ():
+        for broken in self._list_acknowledged_losses() if self._sim.facts.wants(AcknowledgedLoss) else ():
             self._sim.emit(broken)
         if self._sim.facts.wants(AcknowledgedFiles):
-            self._sim.emit(self.acknowledged_files())
+            self._sim.emit(self.count_acknowledged_files())
         if self._reports_space and self._sim.facts.wants(Space):
             self._sim.emit(self.space())
 
@@ -198,15 +198,15 @@ class GroundTruth:
         table = state.chunks
         lengths = table.lengths.astype(np.int64) * table.complete()
         stored_bytes = int(np.sum(lengths * np.maximum(self.intact_replicas(state), table.wanted(self._replicas))))
-        lengths *= _of_files(table)
+        lengths *= _mask_file_chunks(table)
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
     def survival(self) -> Survival:
         """Count the lost and the under-replicated chunks; a replica on a server that does not serve is not lost."""
         state = self.state()
         shortfall = self._risk.count.shortfall(state)
-        chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_of_files(state.chunks).sum())
-        lost_open = self._lost_open_chunks(state.chunks)
+        chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_mask_file_chunks(state.chunks).sum())
+        lost_open = self._count_lost_open_chunks(state.chunks)
         if not shortfall.unreadable:
             return Survival(chunks + lost_open, lost_open, lost_open + shortfall.under_replicated)
         found = self.intact_replicas(state).copy()
@@ -217,7 +217,7 @@ class GroundTruth:
         everywhere.update(found, [])
         return Survival(chunks + lost_open, lost_open + everywhere.unreadable, lost_open + shortfall.under_replicated)
 
-    def _lost_open_chunks(self, table: ChunkTable) -> int:
+    def _count_lost_open_chunks(self, table: ChunkTable) -> int:
         """Count the open or abandoned chunks whose acknowledged bytes no disk holds."""
         return len(
             {
@@ -233,29 +233,29 @@ class GroundTruth:
         core = self._masters.core
         return core.context.state if core is not None else self._durable.state()
 
-    def acknowledged_files(self) -> AcknowledgedFiles:
+    def count_acknowledged_files(self) -> AcknowledgedFiles:
         """Count the files whose acknowledged data is missing from the disks or from the durable log."""
-        files = Counter(lost for lost, _ in {(broken.lost, broken.path) for broken in self._acknowledged_losses()})
+        files = Counter(lost for lost, _ in {(broken.lost, broken.path) for broken in self._list_acknowledged_losses()})
         return AcknowledgedFiles(len(self._acknowledged.files), files["metadata"], files["bytes"])
 
-    def _acknowledged_losses(self) -> Iterator[AcknowledgedLoss]:
+    def _list_acknowledged_losses(self) -> Iterator[AcknowledgedLoss]:
         files = self._acknowledged.files
         if not files:
             return
         state = self._durable.state()
         masters = " ".join(server.disk.name for server in self._masters.servers), self._masters.core is not None
         for file in files:
-            unlogged = _unlogged(state, file)
+            unlogged = _find_unlogged_chunks(state, file)
             if unlogged is None:
                 yield AcknowledgedLoss(file.path, "metadata", "", False, *masters)
             unsafe = [chunk for chunk, extents in file.chunks.items() if not self._chunk_is_safe(chunk, extents)]
             for lost, chunks in (("metadata", unlogged or []), ("bytes", unsafe)):
                 for chunk in chunks:
-                    stripe = " ".join(map(str, _with_stripe(state.chunks, chunk)))
+                    stripe = " ".join(map(str, _list_stripe_chunks(state.chunks, chunk)))
                     yield AcknowledgedLoss(file.path, lost, stripe, chunk in state.chunks.blocks, *masters)
 
     def _note_damage(self, _time_ns: int, fact: DiskDamaged) -> None:
-        self._damaged.update(dict.fromkeys(damaged_chunks(fact.what)))
+        self._damaged.update(dict.fromkeys(parse_damaged_chunks(fact.what)))
 
     def emit_damage(self) -> None:
         """Publish for checkers where the good replicas of the chunks that faults have damaged are."""
@@ -263,7 +263,7 @@ class GroundTruth:
             return
         state = self.state()
         table = state.chunks
-        affected = {chunk: None for hit in self._damaged if table.knows(hit) for chunk in _with_stripe(table, hit)}
+        affected = {chunk: None for hit in self._damaged if table.knows(hit) for chunk in _list_stripe_chunks(table, hit)}
         files = [file for _, made in state.namespace.made() for file in made]
         lines = []
         for path, chunks in (*files, *state.namespace.dataset_files(affected)):
@@ -316,7 +316,7 @@ class GroundTruth:
                 holders=" ".join(holders),
                 live_servers=living,
                 promised=chunk in promised,
-                alternatives=_alternatives(context, chunk, length_bytes),
+                alternatives=_find_alternatives(context, chunk, length_bytes),
                 excluded=" ".join(excluded),
                 blocked=context.repair.count_blocked(chunk),
             )
@@ -392,7 +392,7 @@ class GroundTruth:
                 self._sim.emit(PieceDropped(name, chunk, True, missing.bit_count()))
 
     def _chunk_is_safe(self, chunk: int, promised: Sequence[Extent]) -> bool:
-        for server in self._likely_first(chunk):
+        for server in self._list_likely_holders(chunk):
             found = self._local_replicas[server].store.get(chunk)
             if found is not None and found.sound:
                 held = dict.fromkeys(found.extents)
@@ -402,10 +402,10 @@ class GroundTruth:
         if table.stripes is None or not table.is_coded(chunk):
             return False
         stripe, piece = table.stripes.place_of(chunk)
-        held = dict.fromkeys(StripeOnDisks(table, stripe, self._local_replicas).rebuilt(piece) or ())
+        held = dict.fromkeys(StripeOnDisks(table, stripe, self._local_replicas).rebuild(piece) or ())
         return all(extent in held for extent in promised)
 
-    def _likely_first(self, chunk: int) -> Iterator[int]:
+    def _list_likely_holders(self, chunk: int) -> Iterator[int]:
         core = self._masters.core
         if core is not None:
             yield from core.context.locations.servers(chunk)
@@ -432,7 +432,7 @@ class DurableState:
         return self._known
 
 
-def _of_files(table: ChunkTable) -> npt.NDArray[np.bool_]:
+def _mask_file_chunks(table: ChunkTable) -> npt.NDArray[np.bool_]:
     """Return a mask of the sealed chunks that belong to a file."""
     found = table.complete()
     if table.stripes is not None:
@@ -445,14 +445,14 @@ def _is_good(replicas: LocalReplicas, chunk: int, version: int, length_bytes: in
     return replica is not None and replicas.is_intact(chunk, version) and replica.length_bytes >= length_bytes
 
 
-def _with_stripe(table: ChunkTable, chunk: int) -> list[int]:
+def _list_stripe_chunks(table: ChunkTable, chunk: int) -> list[int]:
     """Return the chunks of the stripe of a coded chunk; for any other chunk, only itself."""
     if table.stripes is None or not table.knows(chunk) or not table.is_coded(chunk):
         return [chunk]
     return [member for member in table.stripes.members(table.stripes.place_of(chunk)[0]) if member != NONE]
 
 
-def _unlogged(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
+def _find_unlogged_chunks(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
     """Return the file's acknowledged chunks that the masters' log lacks; None if it lacks the file."""
     try:
         chunks = dict.fromkeys(state.namespace.chunks(file.path))
@@ -467,7 +467,7 @@ def _unlogged(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
     ]
 
 
-def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
+def _find_alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
     """Return the ``alternatives`` field of :class:`ChunkStatus`: servers that could fix the chunk's placement."""
     view, servers = context.view, context.locations.servers(chunk)
     policy = context.policy_of(chunk) if chunk in context.state.chunks.blocks else context.policy

@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.columns import Column, constant, grown
+from feitian_sim.pangu.columns import Column, constant, grow_column
 from feitian_sim.pangu.master.chunk_table import Counts
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum, Shortfall
@@ -56,7 +56,7 @@ class IntactCount:
         """Mark this server as changed, to be rescanned at the next refresh."""
         self._noted[server] = None
 
-    def refreshed(self, state: MasterState) -> Counts:
+    def count_replicas(self, state: MasterState) -> Counts:
         """Return the current number of good replicas of each chunk; callers must not modify the array."""
         self.shortfall(state)
         return self._found[: state.chunks.count]
@@ -71,7 +71,7 @@ class IntactCount:
             self._found = np.zeros(table.count, dtype=np.int8)
             self._shortfall = Shortfall(table, self._replicas, self._minimum)
         if table.count > len(self._found):
-            self._found = grown(self._found, table.count)
+            self._found = grow_column(self._found, table.count)
         elif (self._noted or len(table.raised) > self._raises_seen) and not self._found.flags.writeable:
             self._found = self._found.copy()
         raised = table.raised[self._raises_seen :]
@@ -128,7 +128,7 @@ class ServerShare:
             self._rows_revision = -1
             self._changes_seen = 0
         if self._rows_revision != store.rows_revision or (raised and self._has_row_of(raised)):
-            before, self._rows = self._rows, self._right_rows(state)
+            before, self._rows = self._rows, self._find_current_rows(state)
             found[before] -= 1
             found[self._rows] += 1
             changed.append(np.setxor1d(before, self._rows, assume_unique=True) if len(before) else self._rows)
@@ -166,7 +166,7 @@ class ServerShare:
             return True
         return False
 
-    def _right_rows(self, state: MasterState) -> Column:
+    def _find_current_rows(self, state: MasterState) -> Column:
         chunks, versions = self.replicas.store.rows()
         known = int(np.searchsorted(chunks, chunks.dtype.type(state.chunks.count)))
         chunks, versions = chunks[:known], versions[:known]

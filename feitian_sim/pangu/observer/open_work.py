@@ -100,7 +100,7 @@ class OpenWork:
     def publish(self) -> None:
         """Publish what is unfinished, at the end of the run."""
         if self._sim.facts.wants(Unfinished):
-            work = (*self._of_masters(), *self._open_corruptions())
+            work = (*self._list_master_work(), *self._open_corruptions())
             for entry in with_open_traffic(work, self._sim.now if self._has_undetected_failure() else None):
                 self._sim.emit(entry)
             if (core := self._masters.core) is not None and core.context.settled:
@@ -114,7 +114,7 @@ class OpenWork:
             return False
         return core is None or not core.context.settled or not all(map(self._risk.is_serving, core.context.registered))
 
-    def _of_masters(self) -> Iterator[Unfinished]:
+    def _list_master_work(self) -> Iterator[Unfinished]:
         """Yield the undetected failures and the unfinished failovers, drains, repairs and moves.
 
         A master tracks repairs and moves only once all chunk servers have registered or been declared dead. Until then,

@@ -44,16 +44,16 @@ class PlacementWitness:
             sim.facts.subscribe(RepairFailed, lambda _, fact: self._failed.setdefault(fact.chunk, []).append(fact.target))
             for stored in (Repair, ReplicaMoved, DiskMoved):
                 sim.facts.subscribe(stored, lambda _, fact: self._emit_disks(fact.chunk))
-            sim.facts.subscribe(StripeCoded, self._coded)
+            sim.facts.subscribe(StripeCoded, self._on_stripe_coded)
 
-    def preloaded(self, context: MasterContext) -> None:
+    def on_preloaded(self, context: MasterContext) -> None:
         """Publish the placement of every chunk or stripe of the dataset."""
         for chunk in range(context.state.chunks.count if self.is_active else 0):
             if context.members(chunk)[0] == chunk:
-                self.placed(context, "preload", chunk, context.group(chunk), ())
+                self.on_placed(context, "preload", chunk, context.group(chunk), ())
                 self._emit_disks(chunk)
 
-    def placed(
+    def on_placed(
         self, context: MasterContext, cause: str, chunk: int, servers: Sequence[int], avoided: Collection[int]
     ) -> None:
         """Publish a decision of a master; see :attr:`.MasterContext.on_placed`."""
@@ -62,8 +62,8 @@ class PlacementWitness:
         if cause not in ("repair", "move"):
             for place, target in enumerate(servers):
                 others = [*servers[:place], *servers[place + 1 :]]
-                if broken := self._broken(rule, others, target):
-                    legal = self._legal(context, rule, others, avoided)
+                if broken := self._find_exceeded_limit(rule, others, target):
+                    legal = self._list_legal_machines(context, rule, others, avoided)
                     self._emit(cause, chunk, target, broken, legal)
                     return
             self._emit(cause, chunk, target, "", [])
@@ -75,11 +75,11 @@ class PlacementWitness:
         clones = [context.repair.slots.running.get(member) for member in members if member != chunk]
         coming = [clone.target for clone in clones if clone is not None]
         real = [server for member, server in listed if self._local_replicas[server].is_intact(member, 0)]
-        broken, legal = self._broken(rule, real + coming, target), []
+        broken, legal = self._find_exceeded_limit(rule, real + coming, target), []
         believed = [server for _, server in listed] + coming
         if broken and cause == "move":
             # A move has one alternative that is always available: not to move.
-            legal = [] if self._broken(rule, believed, servers[1]) else [self._machines[servers[1]]]
+            legal = [] if self._find_exceeded_limit(rule, believed, servers[1]) else [self._machines[servers[1]]]
         elif broken:
             failed = self._failed.get(chunk, [])
             away = [machine.index for machine in self._machines if machine.name in failed]
@@ -88,14 +88,14 @@ class PlacementWitness:
                 if failed or len(members) == 1:
                     # Under a policy's own rule, only the first repair of a piece waits for a busy server.
                     away += (context.view.clones_in >= context.repair.slots.max_incoming).nonzero()[0].tolist()
-            legal = self._legal(context, rule, believed, away)
+            legal = self._list_legal_machines(context, rule, believed, away)
         self._emit(cause, chunk, target, broken, legal)
 
     def _emit(self, cause: str, chunk: int, target: int, broken: str, legal: list[Machine]) -> None:
         names = " ".join(machine.name for machine in legal)
         self._sim.emit(PlacementMade(chunk, cause, self._machines[target].name, broken, names))
 
-    def _broken(self, rule: SpreadRule, others: Sequence[int], target: int) -> str:
+    def _find_exceeded_limit(self, rule: SpreadRule, others: Sequence[int], target: int) -> str:
         """Return which limit one more copy on ``target`` exceeds; empty if none."""
         if rule.home not in (None, zone := self._machines[target].zone):
             return f"a replica in zone {zone}, outside its home zone {rule.home}"
@@ -106,7 +106,9 @@ class PlacementWitness:
                 return f"{count} in {level} {domain}, where the limit is {limit}"
         return ""
 
-    def _legal(self, context: MasterContext, rule: SpreadRule, others: list[int], away: Collection[int]) -> list[Machine]:
+    def _list_legal_machines(
+        self, context: MasterContext, rule: SpreadRule, others: list[int], away: Collection[int]
+    ) -> list[Machine]:
         """Return the machines that could have taken the copy within the limits."""
         view, size_bytes = context.view, context.config.chunk_size
         room_bytes = view.measure_copy_room()
@@ -116,11 +118,13 @@ class PlacementWitness:
             if not known or not machine.up or room_bytes[server] < size_bytes:
                 continue
             disks = sum(measure_room(disk, view.copy_limit) >= size_bytes for disk in machine.disks)
-            if min(disks, view.disks[server]) > others.count(server) and not self._broken(rule, others, server):
+            if min(disks, view.disks[server]) > others.count(server) and not self._find_exceeded_limit(
+                rule, others, server
+            ):
                 found.append(machine)
         return found
 
-    def _coded(self, _time_ns: int, fact: StripeCoded) -> None:
+    def _on_stripe_coded(self, _time_ns: int, fact: StripeCoded) -> None:
         core = self._masters.core
         stripes = None if core is None else core.context.stripes
         if stripes is not None and fact.stripe < stripes.table.count:

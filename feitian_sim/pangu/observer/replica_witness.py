@@ -44,12 +44,12 @@ class ReplicaWitness:
         self._committed = 0
         facts = sim.facts
         if facts.wants(ReplicaHeld):
-            facts.subscribe(ChunkClosed, self._sealed)
+            facts.subscribe(ChunkClosed, self._on_chunk_closed)
             for replicas in local_replicas.values():
-                replicas.on_copy = partial(self._copied, replicas)
+                replicas.on_copy = partial(self._on_replica_copied, replicas)
         if facts.wants(ReplicasVanished):
             for replicas in local_replicas.values():
-                replicas.on_loss = partial(self._vanished, replicas)
+                replicas.on_loss = partial(self._on_replicas_vanished, replicas)
         if facts.wants(DropSurveyed):
             facts.subscribe(DropRequested, self._survey)
         if facts.wants(BlocksHeld):
@@ -69,19 +69,19 @@ class ReplicaWitness:
                 for path, _ in files:
                     self._emit_blocks(path)
 
-    def _sealed(self, _time_ns: int, fact: ChunkClosed) -> None:
-        for replicas, _ in self._replicas(fact.chunk):
+    def _on_chunk_closed(self, _time_ns: int, fact: ChunkClosed) -> None:
+        for replicas, _ in self._find_replicas(fact.chunk):
             self._emit(replicas, fact.chunk, "sealed")
 
-    def _copied(self, replicas: LocalReplicas, chunk: int) -> None:
+    def _on_replica_copied(self, replicas: LocalReplicas, chunk: int) -> None:
         self._emit(replicas, chunk, "copied")
 
-    def _vanished(self, replicas: LocalReplicas, chunks: Ints) -> None:
+    def _on_replicas_vanished(self, replicas: LocalReplicas, chunks: Ints) -> None:
         self._sim.emit(ReplicasVanished(replicas.machine.name, " ".join(map(str, chunks.tolist()))))
 
     def _survey(self, _time_ns: int, order: DropRequested) -> None:
         found: dict[str, list[str]] = {"good": [], "damaged": [], "stale": []}
-        for replicas, replica in self._replicas(order.chunk):
+        for replicas, replica in self._find_replicas(order.chunk):
             self._emit(replicas, order.chunk, "dropped")
             is_left_out = replica.blocks is not None and replicas.machine.name not in order.named.split()
             is_stale = is_left_out or replica.version < order.version or replica.length_bytes < order.length_bytes
@@ -89,7 +89,7 @@ class ReplicaWitness:
             found[state].append(replicas.machine.name)
         self._sim.emit(DropSurveyed(**{state: " ".join(servers) for state, servers in found.items()}))
 
-    def _replicas(self, chunk: int) -> Iterator[tuple[LocalReplicas, Replica]]:
+    def _find_replicas(self, chunk: int) -> Iterator[tuple[LocalReplicas, Replica]]:
         for replicas in self._local_replicas.values():
             replica = replicas.store.get(chunk)
             if replica is not None:

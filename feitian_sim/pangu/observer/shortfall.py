@@ -9,7 +9,7 @@ from typing import NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.columns import grown
+from feitian_sim.pangu.columns import grow_column
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts
 from feitian_sim.pangu.master.stripe_table import StripeTable
 
@@ -119,7 +119,7 @@ class Shortfall:
             self._empty.update(filter(table.is_empty, settled))
         self._known = table.count
         if table.count > len(self._is_missing):
-            self._is_missing = grown(self._is_missing, table.count)
+            self._is_missing = grow_column(self._is_missing, table.count)
         if self._stripes is None and table.count - known + len(settled) + sum(map(len, changed)) <= _FEW:
             # New chunks start at level 0: nothing missing.
             self._chunks[0] += table.count - known
@@ -129,7 +129,7 @@ class Shortfall:
             # In blocks, as the parts of the expression would take more memory than the table.
             for first in range(known, table.count, _BLOCK_ROWS):
                 rows = slice(first, min(first + _BLOCK_ROWS, table.count))
-                fresh = self._missing(good, rows)
+                fresh = self._count_missing(good, rows)
                 if self._stripes is not None:
                     self._stripes.update(good, first + np.flatnonzero(table.coded[rows] & (good[rows] <= 0)))
                 if fresh.any():
@@ -141,7 +141,7 @@ class Shortfall:
         if known and (changed or settled):
             chunks = np.unique(np.concatenate([np.asarray(part, dtype=np.int64) for part in (*changed, settled)]))
             chunks = chunks[: np.searchsorted(chunks, known)]
-            now = self._missing(good, chunks)
+            now = self._count_missing(good, chunks)
             self._count(self._is_missing[chunks], -1)
             self._count(now, 1)
             self._is_missing[chunks] = now
@@ -159,7 +159,7 @@ class Shortfall:
                     self._chunks[before] -= 1
                     self._chunks[now] += 1
 
-    def _missing(self, good: Counts, chunks: slice | Ints) -> Counts:
+    def _count_missing(self, good: Counts, chunks: slice | Ints) -> Counts:
         counts = self._table.complete(chunks)
         if self._stripes is not None:
             counts &= ~self._table.coded[chunks]

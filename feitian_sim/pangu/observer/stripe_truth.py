@@ -24,7 +24,7 @@ class StripeOnDisks:
         members = list(chunks.stripes.members(number))
         #: By piece: its content on each server that has a good copy.
         self._copies = {
-            piece: self._good_copies(chunk, int(chunks.versions[chunk]), int(chunks.lengths[chunk]))
+            piece: self._find_good_copies(chunk, int(chunks.versions[chunk]), int(chunks.lengths[chunk]))
             for piece, chunk in enumerate(members)
             if chunk != NONE
         }
@@ -32,7 +32,7 @@ class StripeOnDisks:
         versions, lengths = chunks.versions[members].tolist(), chunks.lengths[members].tolist()
         self._place = StripePlace(tuple(members), tuple(versions), tuple(lengths), servers)
 
-    def _good_copies(self, chunk: int, version: int, length_bytes: int) -> dict[int, Sequence[Extent]]:
+    def _find_good_copies(self, chunk: int, version: int, length_bytes: int) -> dict[int, Sequence[Extent]]:
         found: dict[int, Sequence[Extent]] = {}
         for server, replicas in self._local_replicas.items():
             replica = replicas.store.get(chunk)
@@ -45,7 +45,7 @@ class StripeOnDisks:
         """A bitmask of the stripe's fragments that have no good copy."""
         return self._place.missing
 
-    def rebuilt(self, piece: int) -> Sequence[Extent] | None:
+    def rebuild(self, piece: int) -> Sequence[Extent] | None:
         """Decode fragment ``piece`` from the others and return its contents, or None if too few remain."""
         reads = self._place.reads(self._code, piece, self.missing)
         if reads is None:
@@ -66,9 +66,9 @@ class StripeOnDisks:
         listed_up = {
             piece: [holder for holder in servers if holder in self._local_replicas] for piece, servers in listed.items()
         }
-        rebuilt = {piece: self.rebuilt(piece) for piece in self._copies}
+        rebuilt = {piece: self.rebuild(piece) for piece in self._copies}
 
-        def named(pieces: list[int]) -> str:
+        def format_chunks(pieces: list[int]) -> str:
             return " ".join(str(chunks[piece]) for piece in pieces)
 
         pieces = self._copies.items()
@@ -76,11 +76,11 @@ class StripeOnDisks:
             stripe=self._number,
             blocked=blocked,
             pieces=len(pieces),
-            missing=named([piece for piece, copies in pieces if not copies]),
-            mislisted=named(
+            missing=format_chunks([piece for piece, copies in pieces if not copies]),
+            mislisted=format_chunks(
                 [piece for piece, copies in pieces if any(holder not in copies for holder in listed_up[piece])]
             ),
-            wrong=named(
+            wrong=format_chunks(
                 [
                     piece
                     for piece, copies in pieces
@@ -92,7 +92,7 @@ class StripeOnDisks:
             live_servers=len(self._local_replicas),
             per_machine=per_machine,
             places=sum(min(per_machine, replicas.working_disks) for replicas in usable.values()),
-            chunks=named(list(self._copies)),
+            chunks=format_chunks(list(self._copies)),
             holders=" ".join(names[server] for copies in self._copies.values() for server in copies),
             spares=" ".join(names[server] for server in usable if not any([*copies] == [server] for _, copies in pieces)),
         )

@@ -88,7 +88,7 @@ def fill_in_blocks(
                 rows[left] = drawn
                 filling.used_bytes += taken
                 break
-            fit = _fitting(filling, drawn, sizes[left])
+            fit = _mask_fitting(filling, drawn, sizes[left])
             rows[left[fit]] = drawn[fit]
             filling.used_bytes += _bytes_by_server(filling, drawn[fit], sizes[left[fit]])
             left = left[~fit]
@@ -160,7 +160,7 @@ def _bytes_by_server(view: ClusterView, rows: Ints, sizes: Ints) -> Ints:
     return np.bincount(rows.ravel(), weights=weights, minlength=view.count).astype(np.int64)
 
 
-def _fitting(view: ClusterView, rows: Ints, sizes: Ints) -> npt.NDArray[np.bool_]:
+def _mask_fitting(view: ClusterView, rows: Ints, sizes: Ints) -> npt.NDArray[np.bool_]:
     """Mask of the chunks (rows) that fit on all their servers; earlier chunks take their space first."""
     room = view.capacity_bytes - view.used_bytes
     servers = rows.ravel()

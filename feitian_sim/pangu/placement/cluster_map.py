@@ -80,12 +80,12 @@ class GroupTable:
         )
         return groups if self._changed is None else self._changed[groups], np.cumsum(np.bincount(servers))
 
-    def holding(self, servers: Sequence[int]) -> Ints:
+    def find_groups_with(self, servers: Sequence[int]) -> Ints:
         """Return the placement groups that include all these servers, in ascending order."""
         groups, starts = self._by_server
         groups = groups[slice(*starts[servers[0] : servers[0] + 2])] if servers[0] + 1 < len(starts) else groups[:0]
         if self._base is not None:
-            groups = np.union1d(groups, self._base.holding(servers))
+            groups = np.union1d(groups, self._base.find_groups_with(servers))
         for server in reversed(servers):
             groups = groups[(self.rows[groups] == server).any(axis=1)]
         return groups
@@ -208,7 +208,7 @@ class ClusterMap(ABC):
             if len(servers) > _FEW_SERVERS:
                 is_displaced[np.flatnonzero(is_out[table.disks]) // self.shape.width] = True
                 continue
-            for groups in (table.holding([server]) for server in servers):
+            for groups in (table.find_groups_with([server]) for server in servers):
                 is_displaced[groups[is_out[table.disks[groups]].any(axis=1)]] = True
         return np.flatnonzero(is_displaced)
 

@@ -12,7 +12,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, chosen, chosen_many
+from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, place_checked, place_many_checked
 
 #: The rows that share one call and one stream if the policy has its own ``place_many``.
 BLOCK_ROWS = 4096
@@ -32,9 +32,9 @@ def place_by_hash(policy: PlacementPolicy, view: ClusterView, width: int, sizes:
         block = slice(start, start + step)
         stream = hashes.child(str(first + start))
         if is_bulk:
-            rows[block] = chosen_many(policy, filling, len(sizes[block]), width, stream, sizes[block])
+            rows[block] = place_many_checked(policy, filling, len(sizes[block]), width, stream, sizes[block])
         else:
-            rows[start] = chosen(policy, filling, width, stream, size_bytes=int(sizes[start]))
+            rows[start] = place_checked(policy, filling, width, stream, size_bytes=int(sizes[start]))
         np.add.at(filling.used_bytes, rows[block], sizes[block, np.newaxis])
     return rows
 

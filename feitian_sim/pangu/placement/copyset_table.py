@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.mixing import Floats, mixed
+from feitian_sim.pangu.placement.mixing import Floats, hash_pairs
 from feitian_sim.pangu.placement.policy import Ints
 
 
@@ -87,4 +87,4 @@ class CopysetTable:
         weights = self.loads[candidates] + np.rint(excess / mean_weight) * mean_weight
         fills = (weights + self.weights[origin]) / view.capacity_bytes[candidates]
         emptiest = candidates[fills == fills.min()]
-        return int(emptiest[mixed(emptiest, np.array([origin])).argmin()])
+        return int(emptiest[hash_pairs(emptiest, np.array([origin])).argmin()])

@@ -6,7 +6,7 @@ independent. If servers fill at the same rate, plain round robin would put a chu
 server, and far fewer sets of disks would share data than in a real cluster.
 
 A replica's *rank* is its position in the server's fill order. Placement groups and the stated fill of each disk take
-precedence over ranks (:func:`..dataset.preloaded_disks`).
+precedence over ranks (:func:`..dataset.choose_disks`).
 
 Pieces of one stripe on one server go to distinct disks. The first takes the disk of its rank. Each later one takes that
 of :func:`other_rank`, for the first attempt that gives a disk which the stripe does not use yet. Its own rank would put

@@ -12,7 +12,7 @@ import numpy as np
 
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable
 from feitian_sim.pangu.placement.listed_map import ListedMap
-from feitian_sim.pangu.placement.mixing import mixed, row_hashes
+from feitian_sim.pangu.placement.mixing import hash_pairs, row_hashes
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.placement.rule import ILLEGAL, domains
 
@@ -190,7 +190,7 @@ def _match(table: GroupTable, disks: Servers, numbers: Ints) -> Ints:
     # Few groups have the same disks as another, and only those need a second search.
     shared = np.flatnonzero(hashes[np.minimum(start + 1, last)] == wanted)
     counts[shared] = np.searchsorted(hashes, wanted[shared], "right") - start[shared]
-    draws = (mixed(numbers[others], np.zeros(1, dtype=np.int64)) >> np.uint64(1)).astype(np.int64)
+    draws = (hash_pairs(numbers[others], np.zeros(1, dtype=np.int64)) >> np.uint64(1)).astype(np.int64)
     drawn = order[np.minimum(start + draws % np.maximum(counts, 1), last)]
     groups[others] = np.where(counts > 0, drawn, NO_GROUP)
     return groups

@@ -20,7 +20,7 @@ from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.listed_map import ListedMap
-from feitian_sim.pangu.placement.mixing import mixed, row_hashes, straws
+from feitian_sim.pangu.placement.mixing import hash_pairs, row_hashes, straws
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
     Ints,
@@ -91,7 +91,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         """Give each listed group a share of the rows in proportion to its objects."""
         if self._listed is None:
             return None
-        return self._prepared().start.table.disks[self._listed.deal(np.arange(first, first + count))]
+        return self._get_own_map().start.table.disks[self._listed.deal(np.arange(first, first + count))]
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Seed the hash function, and record the weights. Servers that join later do not count yet."""
@@ -114,7 +114,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
 
     def create_group_map(self) -> GroupMap | None:
         """Return a new map of the groups as they are at the start, if the policy backfills."""
-        return GroupMap(self._prepared()) if self.backfills else None
+        return GroupMap(self._get_own_map()) if self.backfills else None
 
     def place(
         self,
@@ -217,7 +217,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         start[ascending], end[ascending] = (
             np.searchsorted(hashes, wanted[ascending], side) for side in ("left", "right")
         )
-        draws = (mixed(self._seed, ~np.arange(first, first + len(rows))) >> np.uint64(1)).astype(np.int64)
+        draws = (hash_pairs(self._seed, ~np.arange(first, first + len(rows))) >> np.uint64(1)).astype(np.int64)
         groups = order[np.minimum(start + draws % np.maximum(end - start, 1), len(order) - 1)]
         disks: Servers = cluster.disks.index[table.disks[groups]]
         disks[end == start] = -1
@@ -226,11 +226,11 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     @property
     def copysets(self) -> Ints:
         """Each placement group's servers at the start: int64[groups, replicas], -1 if racks are too few."""
-        return self._prepared().start.table.rows
+        return self._get_own_map().start.table.rows
 
     def _choose_by_hash(self, cluster: ClusterMap, group: int, servers: Ints) -> int:
         """Return the server that stands in for one of a group's own, which is full or excluded."""
-        hashes = mixed(mixed(self._seed, np.array([group])), servers)
+        hashes = hash_pairs(hash_pairs(self._seed, np.array([group])), servers)
         return int(servers[np.argmax(straws(hashes, cluster.weight[servers]))])
 
     def _group_of(
@@ -240,7 +240,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         if existing:
             # The servers of a chunk placed before the last failure are those of the whole cluster.
             for table in (now := cluster.find_table(view.alive), cluster.start.table):
-                groups = table.holding(existing)
+                groups = table.find_groups_with(existing)
                 if len(groups):
                     group = int(stream.choice(groups))
                     return group, now.rows[group]
@@ -251,7 +251,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
 
     def _map_of(self, view: ClusterView) -> ClusterMap:
         """Return the cluster map for ``view``. Servers beyond those of ``prepare`` are taken to have joined since."""
-        own = self._prepared()
+        own = self._get_own_map()
         if own.is_of(view):
             return own
         if self._other is None or not self._other.is_of(view):
@@ -265,7 +265,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         cluster = find_map(self.create_cluster_map, view, shape, options=repr(self))
         return cluster if self._listed is None else ListedMap(cluster, self._listed)
 
-    def _prepared(self) -> ClusterMap:
+    def _get_own_map(self) -> ClusterMap:
         if self._own is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._own

@@ -47,7 +47,7 @@ def place_in_turn(
     for first in range(0, len(sizes), _BLOCK_ROWS):
         last = min(first + _BLOCK_ROWS, len(sizes))
         if hashed:
-            draws = _derived(stream.uniforms(last - first), replicas * width)
+            draws = _derive_uniforms(stream.uniforms(last - first), replicas * width)
         else:
             draws = stream.uniforms((last - first) * replicas * width)
         draws = draws.reshape(last - first, replicas, width)
@@ -95,7 +95,7 @@ def _exclude(taken: Ints, count: int, span: int) -> int:
 
 @compiled(lambda seeds, count: 3 * len(seeds) * count)
 @allocating
-def _derived(seeds: Floats, count: int) -> Floats:
+def _derive_uniforms(seeds: Floats, count: int) -> Floats:
     """Derive ``count`` uniform draws from each of the draws ``seeds``: float64[seeds, count].
 
     They are the outputs of SplitMix64 (Steele et al., OOPSLA 2014) seeded with the draw's 53 bits, without its last step,

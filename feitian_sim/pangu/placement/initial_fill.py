@@ -17,7 +17,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import draw_below
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.leveling import within
-from feitian_sim.pangu.placement.mixing import Floats, mixed
+from feitian_sim.pangu.placement.mixing import Floats, hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, obeying
 
 #: The search ends after this many rounds, or after this many in a row with hardly a move.
@@ -131,7 +131,7 @@ def fit_groups(groups: Servers, targets: Floats, *, rounds: int = _FITS, toleran
     return shares / float(shares.sum())
 
 
-def stated_groups(policy: PlacementPolicy, view: ClusterView) -> tuple[Servers, Floats] | None:
+def weigh_groups_by_fill(policy: PlacementPolicy, view: ClusterView) -> tuple[Servers, Floats] | None:
     """Return the policy's groups of disks, and the share of the data in each that gives the stated fill of each disk.
 
     The groups of an imported pool give each disk the fill of all pools. None without such groups or fills.
@@ -150,7 +150,7 @@ def stated_groups(policy: PlacementPolicy, view: ClusterView) -> tuple[Servers, 
 
 def deal_to_groups(groups: Servers, shares: Floats, sizes: Ints) -> Servers:
     """Return a row of ``groups`` for each chunk of ``sizes``, so that each group gets its share to within a chunk."""
-    order = np.argsort(mixed(np.arange(len(sizes)), np.array([0])))
+    order = np.argsort(hash_pairs(np.arange(len(sizes)), np.array([0])))
     middles = (np.cumsum(sizes[order]) - sizes[order] / 2) / sizes.sum()
     disks = np.empty((len(sizes), groups.shape[1]), dtype=np.int32)
     disks[order] = groups[np.searchsorted(np.cumsum(shares)[:-1], middles)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.pangu.placement.mixing import Floats, mixed, uniforms
+from feitian_sim.pangu.placement.mixing import Floats, hash_pairs, uniforms
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 
 #: Rounds after which leveling ends; those in a row without a move after which it does; and those before every other
@@ -28,8 +28,8 @@ def level(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: 
     for number in range(_ROUNDS):
         if np.ptp(surplus[opened]) <= unit or idle == _IDLE_ROUNDS:
             return
-        key = mixed(np.array([number]), np.array([0]))
-        noise = uniforms(mixed(key, ~opened))
+        key = hash_pairs(np.array([number]), np.array([0]))
+        noise = uniforms(hash_pairs(key, ~opened))
         is_random = number >= _SORTED_ROUNDS and number % 2
         order = opened[np.lexsort((noise if is_random else surplus[opened] + noise * unit / 2, scope[opened]))]
         first, after = (np.searchsorted(scope[order], scope[order], side=side) for side in ("left", "right"))
@@ -40,7 +40,7 @@ def level(disks: Servers, sizes: Floats, targets: Floats, is_open: Mask, scope: 
         if not quota.any():
             continue
         count = min(2 * disks.size, int(3 * quota.max() / unit + _SPARE_SAMPLES) * len(opened))
-        pieces = (uniforms(mixed(key, np.arange(count))) * disks.size).astype(np.int64)
+        pieces = (uniforms(hash_pairs(key, np.arange(count))) * disks.size).astype(np.int64)
         pieces = pieces[quota[disks.take(pieces)] > 0]
         row, place = np.divmod(pieces[np.sort(np.unique(pieces // width, return_index=True)[1])], width)
         source = disks[row, place]

@@ -13,7 +13,7 @@ _FIRST, _SECOND = np.uint64(0xBF58476D1CE4E5B9), np.uint64(0x94D049BB133111EB)
 _SHIFTS = (np.uint64(30), np.uint64(27), np.uint64(31))
 
 
-def mixed(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -> Words:
+def hash_pairs(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -> Words:
     """Hash each pair of ``key`` and ``part`` to 64 bits; the two arrays are broadcast together.
 
     This is one step of SplitMix64 (Steele et al., OOPSLA 2014). Chain calls to hash tuples: ``mixed(mixed(seed, group),
@@ -33,7 +33,7 @@ def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
     """Return a 64-bit hash of each row of a table. The order of the columns matters."""
     hashes = np.zeros(len(rows), dtype=np.uint64)
     for column in rows.T:
-        hashes = mixed(hashes, column)
+        hashes = hash_pairs(hashes, column)
     return hashes
 
 
@@ -84,7 +84,7 @@ class Rankings:
             for level in reversed(range(len(self._drawn))):
                 drawn, at = self._drawn[level], rows[left]
                 drawn[at] += 1
-                uniform = uniforms(mixed(self._keys[at], ~(drawn[at] << 7 | level)))
+                uniform = uniforms(hash_pairs(self._keys[at], ~(drawn[at] << 7 | level)))
                 points[left] = uniform * 2.0**level
                 # The lower half has a sequence of its own, which a line of half the length uses too.
                 if not len(left := left[uniform < 0.5]):

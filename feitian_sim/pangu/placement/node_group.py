@@ -105,7 +105,7 @@ class NodeGroupPlacement(PlacementPolicy):
         if not len(chosen):
             return int(stream.choice(free))
         free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
-        after = self._after(free, chosen[0])
+        after = self._count_steps_after(free, chosen[0])
         if relaxed:
             # Which of the survivors was the first is not known: any window that holds all of them will do.
             beside = np.broadcast_to(np.array(chosen, dtype=np.int64), (len(free), len(chosen)))
@@ -170,7 +170,7 @@ class NodeGroupPlacement(PlacementPolicy):
 
         return draw_again_until(propose, chosen, lambda servers, beside: usable[servers] & other_rack(servers, beside))
 
-    def _after(self, servers: Ints, first: int) -> Ints:
+    def _count_steps_after(self, servers: Ints, first: int) -> Ints:
         """Number of steps of the ring from the first server to each of these."""
         ring, position = self._order()
         steps: Ints = (position[servers] - position[first]) % len(ring)

@@ -62,7 +62,7 @@ class PanguPlacement(PlacementPolicy):
             free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
             # With as few power domains as replicas, sharing one is better than failing.
             free = on_other_domains(view, free, chosen, view.power_domain, "power domains", relaxed=True)
-        return self._emptiest(view, free, stream)
+        return self._sample_emptiest(view, free, stream)
 
     def sampling(self) -> Sampling:
         """Under a spread rule, choose the least full of ``sample`` legal servers."""
@@ -113,7 +113,7 @@ class PanguPlacement(PlacementPolicy):
         """Repairs go to a rack and a power domain that the chunk does not use."""
         return RepairChoice(rule=SpreadRule(power_domain=1, rack=1), sampling=self.sampling())
 
-    def _emptiest(self, view: ClusterView, free: Ints, stream: Stream) -> int:
+    def _sample_emptiest(self, view: ClusterView, free: Ints, stream: Stream) -> int:
         emptiest, lowest = -1, inf
         for _ in range(self.sample):
             server = free.item(int(stream.uniform() * len(free)))

@@ -7,7 +7,7 @@ there are rather than leave a chunk at risk; ``satisfied`` returns whether the r
 Under an erasure code a second copy of the policy places stripes. It treats a stripe as a chunk with one replica per
 fragment.
 
-A policy may come from the user, so its answers are checked before they are used (:func:`chosen`). A duplicate, unknown or
+A policy may come from the user, so its answers are checked before they are used (:func:`place_checked`). A duplicate, unknown or
 dead server would otherwise cause an error much later and somewhere else.
 """
 
@@ -247,7 +247,7 @@ class PlacementPolicy(StrictModel):
             barred[legal] = False
             beside = [server for server in dict.fromkeys(so_far) if barred[server]]
             exclude = np.flatnonzero(barred).tolist()
-            (server,) = chosen(
+            (server,) = place_checked(
                 self, view, 1, stream, writer=writer, exclude=exclude, existing=beside, size_bytes=size_bytes
             )
             if barred[server]:
@@ -337,7 +337,7 @@ class PlacementPolicy(StrictModel):
         filling = view.copy()
         rows = np.empty((count, replicas), dtype=np.int32)
         for row in range(count):
-            rows[row] = chosen(self, filling, replicas, stream, size_bytes=int(sizes[row]))
+            rows[row] = place_checked(self, filling, replicas, stream, size_bytes=int(sizes[row]))
             filling.used_bytes[rows[row]] += sizes[row]
         return rows
 
@@ -512,7 +512,7 @@ def is_vectorised(policy: PlacementPolicy, many: str, *single: str) -> bool:
     return many in vars(last)
 
 
-def chosen(
+def place_checked(
     policy: PlacementPolicy, view: ClusterView, replicas: int, stream: Stream, **requested: Any
 ) -> tuple[int, ...]:
     """Call ``policy.place`` and check that it returns ``replicas`` distinct live servers not in ``existing``.
@@ -542,7 +542,7 @@ def chosen(
     return servers
 
 
-def chosen_many(
+def place_many_checked(
     policy: PlacementPolicy,
     view: ClusterView,
     count: int,

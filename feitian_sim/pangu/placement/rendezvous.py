@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, Shape
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
-from feitian_sim.pangu.placement.mixing import Rankings, mixed, straws
+from feitian_sim.pangu.placement.mixing import Rankings, hash_pairs, straws
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.placement.rule import ILLEGAL, NEVER
 
@@ -64,10 +64,10 @@ class RendezvousMap(ClusterMap):
     def _draw(self, view: ClusterView, costs: Ints, groups: Ints, disks: Servers, *, ranked: Ints, is_in: Mask) -> None:
         """Fill ``disks``. A drawn disk becomes a group's n-th piece if it costs at most ``costs[n]`` under the rule."""
         shape = self.shape
-        keys = mixed(np.array([shape.seed]), groups)
+        keys = hash_pairs(np.array([shape.seed]), groups)
         create_rankings = partial(Rankings, ends=np.cumsum(self.disk_weight[ranked], dtype=np.float64))
         rankings = [
-            create_rankings(mixed(keys, np.array([place]))) for place in range(shape.width if shape.is_code else 1)
+            create_rankings(hash_pairs(keys, np.array([place]))) for place in range(shape.width if shape.is_code else 1)
         ]
         counts = np.zeros(len(groups), dtype=np.int64)
         left = np.arange(len(groups))
@@ -87,7 +87,7 @@ class RendezvousMap(ClusterMap):
         for count in range(len(costs)):
             short = left[counts[left] <= count]
             for rows in (short[first : first + step] for first in range(0, len(short), step)):
-                hashes = mixed(keys[rows][:, np.newaxis], ~np.arange(len(ranked)))
+                hashes = hash_pairs(keys[rows][:, np.newaxis], ~np.arange(len(ranked)))
                 lengths = straws(hashes, self.disk_weight[ranked].astype(np.float64))
                 is_best = self._find_best(view, disks[rows], is_in)[:, ranked]
                 disks[rows, disks[rows].argmin(axis=1)] = ranked[np.where(is_best, lengths, -np.inf).argmax(axis=1)]

@@ -13,7 +13,13 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, PlacementPolicy, chosen, find_built_in_class
+from feitian_sim.pangu.placement.policy import (
+    Ints,
+    PlacementImpossible,
+    PlacementPolicy,
+    find_built_in_class,
+    place_checked,
+)
 from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 
 
@@ -61,6 +67,6 @@ def _place_singly(
     view = view.copy()
     stream = deepcopy(stream)
     for size_bytes in sizes:
-        servers = list(chosen(policy, view, width, stream, size_bytes=int(size_bytes)))
+        servers = list(place_checked(policy, view, width, stream, size_bytes=int(size_bytes)))
         np.add.at(view.used_bytes, servers, size_bytes)
         yield servers

@@ -14,7 +14,7 @@ _maps: ContextVar[dict[str, ClusterMap]] = ContextVar("shared_cluster_maps")
 
 
 @contextmanager
-def sharing_maps(maps: dict[str, ClusterMap]) -> Iterator[None]:
+def share_maps(maps: dict[str, ClusterMap]) -> Iterator[None]:
     """In the block, take cluster maps from ``maps``, and add new ones to it. All must be of one scenario's cluster."""
     token = _maps.set(maps)
     try:
@@ -24,7 +24,7 @@ def sharing_maps(maps: dict[str, ClusterMap]) -> Iterator[None]:
 
 
 def get_shared_maps() -> dict[str, ClusterMap]:
-    """Return the maps of the enclosing :func:`sharing_maps`; a new, empty mapping without one."""
+    """Return the maps of the enclosing :func:`share_maps`; a new, empty mapping without one."""
     return _maps.get({})
 
 

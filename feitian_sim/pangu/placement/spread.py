@@ -75,7 +75,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
     few racks, and any policy does if there are fewer machines than the pieces of a stripe.
     """
     width = scheme.width
-    view = _without_later(view, scheme)
+    view = _exclude_later_servers(view, scheme)
     if config.spread is not None:
         stated = SpreadRule(**config.spread.model_dump(exclude={"machine"}))
         if scheme.is_code:
@@ -113,7 +113,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
     return even if gains else apart
 
 
-def _without_later(view: ClusterView, scheme: Redundancy) -> ClusterView:
+def _exclude_later_servers(view: ClusterView, scheme: Redundancy) -> ClusterView:
     """Return a copy in which the servers that join later have no capacity, unless nothing can be stored without them."""
     present = view.copy()
     present.capacity_bytes[view.joins_later] = 0
@@ -128,7 +128,7 @@ def home_rules(policy: PlacementPolicy, config: PanguConfig, view: ClusterView) 
 
     A zone is left out if it has no room for all replicas, and every zone is if ``pangu.spread.zone`` spreads them.
     """
-    view = _without_later(view, Replication(config.replicas))
+    view = _exclude_later_servers(view, Replication(config.replicas))
     zones, width = np.unique(view.zone[view.capacity_bytes > 0]).tolist(), config.replicas
     if len(zones) < 2 or policy.keeps_no_rule or config.spreads_over_zones:
         return {}
@@ -195,7 +195,7 @@ class _UnderRule(PlacementWrapper):
         servers = rule.completed(view, space, existing, replicas, choose, relaxed=bool(len(existing)))
         if len(servers) < replicas and not len(existing) and not self._is_code and self._too_few(view, replicas, exclude):
             servers += rule.completed(
-                view, _without(space, servers), servers, replicas - len(servers), choose, relaxed=True
+                view, _subtract_pieces(space, servers), servers, replicas - len(servers), choose, relaxed=True
             )
         if len(servers) < replicas:
             raise PlacementImpossible(
@@ -221,7 +221,7 @@ class _UnderRule(PlacementWrapper):
             return servers if len(servers) == replicas else self.place(filling, replicas, stream, size_bytes=size_bytes)
 
         if (pools := inner.pools(view)) is not None:
-            in_pools = partial(_in_pools, rule, pools, replicas, stream)
+            in_pools = partial(_draw_in_pools, rule, pools, replicas, stream)
             return fill_in_blocks(
                 policy=self,
                 view=view,
@@ -323,7 +323,7 @@ class _ComputedUnderRule(_UnderRule):
     computes: ClassVar[bool] = True
 
 
-def _in_pools(
+def _draw_in_pools(
     rule: SpreadRule, pools: Ints, width: int, stream: Stream, view: ClusterView, count: int, size_bytes: int
 ) -> Ints:
     """Draw ``count`` rows of legal servers, each uniformly within the pool of a random server."""
@@ -346,5 +346,5 @@ def _in_pools(
     return rows
 
 
-def _without(space: Ints, servers: Sequence[int]) -> Ints:
+def _subtract_pieces(space: Ints, servers: Sequence[int]) -> Ints:
     return space - np.bincount(np.array(servers, dtype=np.int64), minlength=len(space))

@@ -64,8 +64,8 @@ class TieredPlacement(FixedGroupsPlacement):
         self._members = Members.at_start(view, replicas)
         view = self._members.restrict(view)
         self._replicas = replicas
-        self._backup = _backup_tier(view, replicas, self.backup_share, stream)
-        groups = _Copysets(view, replicas, self._backup, stream).built(self.scatter_width)
+        self._backup = _draw_backup_tier(view, replicas, self.backup_share, stream)
+        groups = _Copysets(view, replicas, self._backup, stream).build(self.scatter_width)
         sets = np.array(groups, dtype=np.int64).reshape(len(groups), replicas)
         self._table = CopysetTable(view.count, replicas)
         self._open = None
@@ -90,7 +90,7 @@ class TieredPlacement(FixedGroupsPlacement):
             self._backup = _extend_backup_tier(view, self._backup, new, self.backup_share or 1 / self._replicas)
         builder = _Copysets(view, self._replicas, self._backup, stream)
         builder.resume(self.copysets, new, view.usable())
-        sets = np.array(builder.built(self.scatter_width), dtype=np.int64).reshape(-1, self._replicas)
+        sets = np.array(builder.build(self.scatter_width), dtype=np.int64).reshape(-1, self._replicas)
         self._add_sets(sets, np.ones(len(sets)))
 
     def _compute_costs(self, view: ClusterView, holders: Sequence[int]) -> Ints:
@@ -160,7 +160,7 @@ class TieredPlacement(FixedGroupsPlacement):
         return self._backup
 
 
-def _backup_tier(view: ClusterView, replicas: int, share: float | None, stream: Stream) -> Mask:
+def _draw_backup_tier(view: ClusterView, replicas: int, share: float | None, stream: Stream) -> Mask:
     """Return a mask of the servers in the backup tier, which consists of whole racks.
 
     Racks are taken one power domain at a time, in random order. The primary tier keeps at least one rack for each
@@ -226,7 +226,7 @@ class _Copysets:
         self._is_new = np.isin(np.arange(len(usable)), new)
         self._is_avoided = ~(usable | self._is_new)
 
-    def built(self, scatter_width: int) -> list[list[int]]:
+    def build(self, scatter_width: int) -> list[list[int]]:
         """Build copysets until every server reaches ``scatter_width`` or can gain no more neighbours.
 
         Within a copyset, members of the backup tier come last.
@@ -242,14 +242,14 @@ class _Copysets:
                 return groups
             server = int(short[np.argmin(self._width[short])])
             before = int(self._width[server])
-            group = self._around(server)
+            group = self._build_around(server)
             if group is not None:
                 self._join(group)
                 groups.append(sorted(group, key=lambda member: bool(self._backup[member])))
             # A server that gained no neighbour has met all that racks and tiers allow.
             open_servers[server] = int(self._width[server]) > before
 
-    def _around(self, server: int) -> list[int] | None:
+    def _build_around(self, server: int) -> list[int] | None:
         group = [server]
         while len(group) < self._replicas:
             backups = int(self._backup[group].sum())

@@ -50,13 +50,13 @@ class GreedyRebalance(Rebalancer):
         left_bytes = max(left_bytes, plan.largest_bytes)
         left_bytes -= sum(move.size_bytes for move in situation.moves)
         while True:
-            move = self._best(plan, mean, left_bytes)
+            move = self._find_best_move(plan, mean, left_bytes)
             if move is None:
                 return plan.moves
             left_bytes -= move.size_bytes
             plan.take(move)
 
-    def _best(self, plan: Plan, mean: float, max_bytes: float) -> Move | None:
+    def _find_best_move(self, plan: Plan, mean: float, max_bytes: float) -> Move | None:
         ratios, servers = plan.ratios(), plan.with_budget()
         ascending = servers[np.argsort(ratios[servers], kind="stable")]
         givers = ascending[ratios[ascending] > mean][::-1][:_TRIED]

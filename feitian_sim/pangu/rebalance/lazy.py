@@ -86,7 +86,7 @@ class EmptierFirst(PlacementWrapper):
     ) -> tuple[int, ...]:
         """As many replicas as possible on the emptier servers, the others wherever the inner policy puts them."""
         chosen = list(existing)
-        fuller = self._fuller(view)
+        fuller = self._list_fuller_servers(view)
         # A new chunk gets emptier servers as far as the rule allows. A policy that wants to choose all replicas at once
         # (copyset) still completes those that are there already.
         while fuller and len(chosen) < len(existing) + replicas:
@@ -129,7 +129,7 @@ class EmptierFirst(PlacementWrapper):
         """The inner policy's rule holds, but each choice depends on the present fill."""
         return find_repair_choice(self._inner)._replace(sampling=None, prefers_planned=False, waits_for_planned=False)
 
-    def _fuller(self, view: ClusterView) -> list[int]:
+    def _list_fuller_servers(self, view: ClusterView) -> list[int]:
         """Return the servers that are not at least ``margin`` emptier than the mean; [] if that is all servers."""
         members = view.alive & view.accepting & (view.capacity_bytes > 0)
         mean = int(view.used_bytes[members].sum()) / max(1, int(view.capacity_bytes[members].sum()))

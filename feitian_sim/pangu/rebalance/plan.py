@@ -77,7 +77,7 @@ class Plan:
         servers: Ints = self.members[self._left_bytes[self.members] >= self.largest_bytes]
         return servers
 
-    def _shuffled(self, server: int) -> Iterator[int]:
+    def _shuffle_chunks(self, server: int) -> Iterator[int]:
         """Yield a server's chunks that are not moving, in a random order that is fixed for this plan."""
         draw_chunks = self._situation.draw_chunks or self._draw_chunks
         self._draws[server], chunks = tee(self._draws.get(server) or draw_chunks(server))
@@ -110,10 +110,10 @@ class Plan:
             return None
         pair, forbidden = (source, target), 0
         is_first = pair not in self._searches
-        search = self._searches[pair] = self._searches.get(pair) or self._shuffled(source)
+        search = self._searches[pair] = self._searches.get(pair) or self._shuffle_chunks(source)
         for chunk in islice(search, _MAX_CHECKS):
             if self._situation.lengths.item(chunk) <= max_bytes:
-                if (move := self.fitting(chunk, source, target)) is not None:
+                if (move := self.find_fitting_move(chunk, source, target)) is not None:
                     return move
                 forbidden += 1
         self._searches[pair] = None
@@ -125,7 +125,7 @@ class Plan:
         """Return the bytes that a server can still take in copies."""
         return int(self._max_bytes.item(server) - self.view.used_bytes.item(server))
 
-    def fitting(self, chunk: int, source: int, target: int, max_bytes: float = np.inf) -> Move | None:
+    def find_fitting_move(self, chunk: int, source: int, target: int, max_bytes: float = np.inf) -> Move | None:
         """The move of ``chunk``, or None if it is not allowed or exceeds ``max_bytes``."""
         size_bytes = int(self._situation.lengths.item(chunk))
         view = self.view

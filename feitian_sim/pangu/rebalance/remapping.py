@@ -17,7 +17,7 @@ import numpy as np
 
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.computed import compute_locations, list_changes, subtract
-from feitian_sim.pangu.placement.mixing import mixed
+from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.rebalance.rebalancer import Move, Situation, keeps_rule
 from feitian_sim.pangu.redundancy import Redundancy
@@ -59,7 +59,7 @@ class _Function:
         self._earlier = deepcopy(self._policy)
         self._groups = {}
         if self._policy.disk_groups(after) is not None:
-            self._hashes = mixed(np.arange(count), np.array([0]))
+            self._hashes = hash_pairs(np.arange(count), np.array([0]))
             for group, servers in enumerate(np.sort(self._before).tolist()):
                 self._groups.setdefault(tuple(servers), []).append(group)
 

@@ -62,7 +62,7 @@ def _draw(plan: Plan, source: int, stream: Stream) -> Move | None:
     for target in sorted(filter(plan.can_donate, pair), key=fill):
         if fill(target) >= fill(source):
             break
-        if (move := plan.fitting(chunk, source, target)) is not None:
+        if (move := plan.find_fitting_move(chunk, source, target)) is not None:
             overshoots = fill(target, move.size_bytes) >= fill(source) or fill(source, -move.size_bytes) < fill(target)
             return None if overshoots else move
     return None

@@ -21,7 +21,7 @@ import numpy as np
 from feitian_sim.kernel.jit.compiled import compiled, inlined
 from feitian_sim.pangu.config.cell import RepairConfig
 from feitian_sim.pangu.placement.group_map import GroupMap
-from feitian_sim.pangu.placement.mixing import mixed
+from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.record import Record, Rows
 from feitian_sim.pangu.recovery import map_changes, repair_limits
@@ -199,7 +199,7 @@ def plan_backfills(
     queues["taken"][[_READY, _CLUSTER]] += np.count_nonzero(has_started)
     # Equally urgent groups ask in an order that follows from the seed, and is the same in each plan of a run.
     waiting = np.flatnonzero(~is_later & ~has_started)
-    turns = mixed(np.array([~group_map.cluster.shape.seed]), groups[waiting])
+    turns = hash_pairs(np.array([~group_map.cluster.shape.seed]), groups[waiting])
     _request_all(backfills, queues, waiting[np.lexsort((turns, backfills["urgency"][waiting]))])
     return BackfillPlan(steps, backfills, queues, running)
 

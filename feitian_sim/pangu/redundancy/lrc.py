@@ -16,7 +16,7 @@ from math import comb
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, counted, mask_of
+from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, count_pieces, mask_of
 
 
 @dataclass(frozen=True)
@@ -74,7 +74,7 @@ class LocalReconstruction(Redundancy):
         """For each mask of missing fragments, return how many more losses are always safe; -1 if data is lost."""
         wide = missing.astype(np.int64)
         # Global parities that are present and not needed yet.
-        spare = self.global_count - counted(wide)
+        spare = self.global_count - count_pieces(wide)
         # Whether a local group has used its parity and has more to lose.
         exposed = np.zeros(missing.shape, dtype=np.bool_)
         for group in self.local_groups:
@@ -82,7 +82,7 @@ class LocalReconstruction(Redundancy):
             spare += hit != 0
             exposed |= (hit != 0) & (hit != group)
         # Otherwise a fatal set must enter a whole local group, unless the global parities that are needed are enough.
-        exposed |= self.global_count - counted(wide >> (self.k + self.local_count)) > spare
+        exposed |= self.global_count - count_pieces(wide >> (self.k + self.local_count)) > spare
         return np.where(spare < 0, -1, spare + ~exposed).astype(np.int8)
 
     def margin(self, missing: int) -> int:
@@ -95,18 +95,18 @@ class LocalReconstruction(Redundancy):
     def _margins(self) -> dict[int, int]:
         return {}
 
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose data."""
-        return self._fatal_sets(losses, self.local_count)
+        return self._count_undecodable(losses, self.local_count)
 
-    def losing_sets(self, losses: int) -> int:
+    def count_losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk.
 
         Such a combination is undecodable, and includes the chunk and at least one more fragment of its local parity
         group.
         """
         return sum(
-            comb(self.group_size, more) * self._fatal_sets(losses - 1 - more, self.local_count - 1, used=more)
+            comb(self.group_size, more) * self._count_undecodable(losses - 1 - more, self.local_count - 1, used=more)
             for more in range(1, min(self.group_size, losses - 1) + 1)
         )
 
@@ -117,7 +117,7 @@ class LocalReconstruction(Redundancy):
             range(group * self.group_size, (group + 1) * self.group_size) if group < self.local_count else range(self.k)
         )
 
-    def _fatal_sets(self, losses: int, groups: int, used: int = 0) -> int:
+    def _count_undecodable(self, losses: int, groups: int, used: int = 0) -> int:
         """Count the undecodable sets of ``losses`` fragments among the global parities and ``groups`` local groups.
 
         Other losses are assumed to need ``used`` global parities already.
@@ -143,7 +143,7 @@ class LocalReconstruction(Redundancy):
         group = self._group_of[piece]
         if group & missing == 1 << piece:
             return tuple(other for other in range(self.width) if (group & ~missing) >> other & 1)
-        there = self._there(missing, order)
+        there = self._list_present(missing, order)
         data = [other for other in there if other < self.k]
         first_global = self.k + self.local_count
         local = [other for other in there if self.k <= other < first_global and self._group_of[other] & missing]

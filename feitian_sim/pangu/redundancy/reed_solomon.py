@@ -12,7 +12,7 @@ from math import comb
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, counted
+from feitian_sim.pangu.redundancy.scheme import Masks, Redundancy, count_pieces
 
 #: As ``pangu.replicas``.
 _MAX_REPLICAS = 8
@@ -23,20 +23,20 @@ class _AnyPieces(Redundancy):
     """Base class of MDS schemes, where only the number of missing replicas or fragments matters."""
 
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
-        left: npt.NDArray[np.int8] = np.maximum(self.width - self.data_count - counted(missing), -1)
+        left: npt.NDArray[np.int8] = np.maximum(self.width - self.data_count - count_pieces(missing), -1)
         return left
 
     def margin(self, missing: int) -> int:
         return max(self.width - self.data_count - missing.bit_count(), -1)
 
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         return comb(self.width, losses) if losses >= self.fewest_fatal else 0
 
-    def losing_sets(self, losses: int) -> int:
+    def count_losing_sets(self, losses: int) -> int:
         return comb(self.width - 1, losses - 1) if losses >= self.fewest_fatal else 0
 
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:
-        there = self._there(missing | 1 << piece, order)
+        there = self._list_present(missing | 1 << piece, order)
         return tuple(sorted(there[: self.data_count])) if len(there) >= self.data_count else None
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:

@@ -23,7 +23,7 @@ def mask_of(pieces: Iterable[int]) -> int:
     return sum(1 << piece for piece in pieces)
 
 
-def counted(masks: Masks) -> npt.NDArray[np.int8]:
+def count_pieces(masks: Masks) -> npt.NDArray[np.int8]:
     """Return the number of replicas or fragments (set bits) in each mask."""
     return np.bitwise_count(masks).astype(np.int8)
 
@@ -103,20 +103,20 @@ class Redundancy(ABC):
         return self.margin(missing) < 0
 
     @abstractmethod
-    def fatal_sets(self, losses: int) -> int:
+    def count_fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing replicas or fragments that lose data."""
 
     @abstractmethod
-    def losing_sets(self, losses: int) -> int:
+    def count_losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk."""
 
     def count_destroying_sets(self, losses: int) -> int:
-        """As :meth:`losing_sets`, but a chunk of an interleaved stripe is lost with any other."""
-        return self.fatal_sets(losses) if self.is_interleaved else self.losing_sets(losses)
+        """As :meth:`count_losing_sets`, but a chunk of an interleaved stripe is lost with any other."""
+        return self.count_fatal_sets(losses) if self.is_interleaved else self.count_losing_sets(losses)
 
     def mean_chunks_lost(self, losses: int) -> float:
         """Return the mean number of data chunks lost, given that ``losses`` missing fragments lose data."""
-        return self.data_count * self.count_destroying_sets(losses) / self.fatal_sets(losses)
+        return self.data_count * self.count_destroying_sets(losses) / self.count_fatal_sets(losses)
 
     def list_lost(self, missing: int) -> list[int]:
         """Return the data pieces whose chunks are lost without the pieces in the bit mask ``missing``."""
@@ -127,7 +127,7 @@ class Redundancy(ABC):
             return list(pieces)
         return [piece for piece in pieces if missing >> piece & 1 and self.reads(piece, missing) is None]
 
-    def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:
+    def count_lost(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask of missing fragments, return the number of data chunks in :meth:`list_lost`."""
         lost = np.zeros(missing.shape, dtype=np.int8)
         fatal = self.fatal(missing)
@@ -193,5 +193,5 @@ class Redundancy(ABC):
         ``pieces`` and ``missing`` have the same shape.
         """
 
-    def _there(self, missing: int, order: Sequence[int] | None) -> list[int]:
+    def _list_present(self, missing: int, order: Sequence[int] | None) -> list[int]:
         return [piece for piece in (range(self.width) if order is None else order) if not missing >> piece & 1]

@@ -88,7 +88,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
         # No two sets fit into the burst: the chances add up.
         return BurstRisk(failures, first, first, first, True, 0, expected)
     if (bursts := all_bursts(layout, failures, len(layout.codes))) is not None:
-        exact = float(destroying(layout.scheme, layout.sets, bursts).mean())
+        exact = float(mask_destructive_bursts(layout.scheme, layout.sets, bursts).mean())
         return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if first <= _RARE and not is_rough:
         second = _pairs_chance(layout, failures)
@@ -96,7 +96,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream, *, is_rough: bool 
             # The next term of the series is S2 * S1 / 3 where sets fail independently: 0.2 % at most.
             low = first - second
             return BurstRisk(failures, low, low, first, True, 0, expected)
-    return _drawn(layout, failures, stream, expected, _BLOCK if is_rough else _MAXIMUM)
+    return _sample_risk(layout, failures, stream, expected, _BLOCK if is_rough else _MAXIMUM)
 
 
 def all_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_] | None:
@@ -109,7 +109,7 @@ def all_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_
     return failed
 
 
-def missing_pieces(rows: Ints, failed: npt.NDArray[np.bool_]) -> Ints:
+def mask_missing_pieces(rows: Ints, failed: npt.NDArray[np.bool_]) -> Ints:
     """Return the masks of the pieces that each row loses in each burst of ``failed``: int64[rows, bursts]."""
     masks = np.zeros((len(rows), failed.shape[1]), dtype=np.min_scalar_type(1 << rows.shape[1]))
     for piece, column in enumerate(rows.T):
@@ -117,12 +117,12 @@ def missing_pieces(rows: Ints, failed: npt.NDArray[np.bool_]) -> Ints:
     return masks.astype(np.int64)
 
 
-def destroying(scheme: Redundancy, rows: Ints, failed: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
+def mask_destructive_bursts(scheme: Redundancy, rows: Ints, failed: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
     """Return whether each burst of ``failed`` (bool[servers, bursts]) destroys any of ``rows``."""
     is_fatal, start = np.zeros(failed.shape[1], dtype=np.bool_), 0
     while start < len(rows) and len(left := np.flatnonzero(~is_fatal)):
         end = start + 1 + (1 << 19) // len(left)
-        is_fatal[left] = scheme.fatal(missing_pieces(rows[start:end], failed.take(left, axis=1))).any(axis=0)
+        is_fatal[left] = scheme.fatal(mask_missing_pieces(rows[start:end], failed.take(left, axis=1))).any(axis=0)
         start = end
     return is_fatal
 
@@ -134,7 +134,10 @@ def _pairs_chance(layout: Layout, failures: int) -> float:
     sharing = [math.comb(len(layout.codes), 2)]
     for members in range(1, replicas):
         sharing.append(
-            sum(_pairs_alike(_grouped(layout, columns)) for columns in [list(combinations(range(replicas), members))])
+            sum(
+                _count_equal_pairs(_encode_subsets(layout, columns))
+                for columns in [list(combinations(range(replicas), members))]
+            )
         )
     exactly = [0] * replicas
     for members in reversed(range(replicas)):
@@ -145,11 +148,11 @@ def _pairs_chance(layout: Layout, failures: int) -> float:
     )
 
 
-def _grouped(layout: Layout, columns: list[tuple[int, ...]]) -> Ints:
-    return np.concatenate([layout.encoded(layout.sets[:, list(chosen)]) for chosen in columns])
+def _encode_subsets(layout: Layout, columns: list[tuple[int, ...]]) -> Ints:
+    return np.concatenate([layout.encode_sets(layout.sets[:, list(chosen)]) for chosen in columns])
 
 
-def _pairs_alike(codes: Ints) -> int:
+def _count_equal_pairs(codes: Ints) -> int:
     """Return the number of pairs of equal values in ``codes``."""
     ordered = np.sort(codes)
     starts = np.flatnonzero(np.r_[True, ordered[1:] != ordered[:-1]])
@@ -157,7 +160,7 @@ def _pairs_alike(codes: Ints) -> int:
     return int((runs * (runs - 1) // 2).sum())
 
 
-def _drawn(layout: Layout, failures: int, stream: Stream, expected: float, most: int) -> BurstRisk:
+def _sample_risk(layout: Layout, failures: int, stream: Stream, expected: float, most: int) -> BurstRisk:
     """Estimate the risk of data loss from simultaneous server failures (a burst) with the Karp-Luby estimator.
 
     Each sampled burst contains a random copyset, and is weighted by the inverse of the number of copysets that it
@@ -168,12 +171,12 @@ def _drawn(layout: Layout, failures: int, stream: Stream, expected: float, most:
 
     def held(count: int) -> Ints:
         drawn = (stream.uniforms(count) * sets).astype(np.int64)
-        return _held(layout, _bursts(layout, failures, stream, layout.sets[drawn]))
+        return _count_destroyed(layout, _draw_bursts(layout, failures, stream, layout.sets[drawn]))
 
-    return estimated_risk(failures, first, expected, held, most)
+    return estimate_risk(failures, first, expected, held, most)
 
 
-def estimated_risk(
+def estimate_risk(
     failures: int, first: float, expected: float, held: Callable[[int], Ints], most: int = _MAXIMUM
 ) -> BurstRisk:
     """Run the Karp-Luby estimator for the probability of any data loss.
@@ -191,7 +194,7 @@ def estimated_risk(
     return BurstRisk(failures, min(1.0, value), low, high, False, len(weights), expected)
 
 
-def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
+def _draw_bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
     """Sample one set of ``failures`` failed servers per copyset in ``sets``: its servers plus random others.
 
     Returns int64[sets, failures], with each row in ascending order.
@@ -202,17 +205,17 @@ def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
     return np.sort(np.argpartition(chance, failures - 1, axis=1)[:, :failures], axis=1)
 
 
-def _held(layout: Layout, bursts: Ints) -> Ints:
+def _count_destroyed(layout: Layout, bursts: Ints) -> Ints:
     """Return the number of copysets destroyed by each set of simultaneously failed servers in ``bursts``."""
     subsets = math.comb(bursts.shape[1], layout.replicas)
     # Looking up a subset costs about as much as scanning sixteen sets, and 64 bursts share one scan.
     if 64 * subsets * 16 < len(layout.codes):
-        return np.array([_found(layout, burst) for burst in bursts])
-    return np.concatenate([_passed(layout, bursts[first : first + 64]) for first in range(0, len(bursts), 64)])
+        return np.array([_count_by_lookup(layout, burst) for burst in bursts])
+    return np.concatenate([_count_by_scan(layout, bursts[first : first + 64]) for first in range(0, len(bursts), 64)])
 
 
-def _found(layout: Layout, burst: Ints) -> int:
-    codes = layout.encoded(burst[_subsets(len(burst), layout.replicas)])
+def _count_by_lookup(layout: Layout, burst: Ints) -> int:
+    codes = layout.encode_sets(burst[_subsets(len(burst), layout.replicas)])
     at = np.minimum(np.searchsorted(layout.codes, codes), len(layout.codes) - 1)
     return int((layout.codes[at] == codes).sum())
 
@@ -222,8 +225,8 @@ def _subsets(members: int, size: int) -> Ints:
     return np.array(list(combinations(range(members), size)))
 
 
-def _passed(layout: Layout, bursts: Ints) -> Ints:
-    """Return the number of copysets destroyed by each of up to 64 sets of failed servers, like :func:`_found`.
+def _count_by_scan(layout: Layout, bursts: Ints) -> Ints:
+    """Return the number of copysets destroyed by each of up to 64 sets of failed servers, like :func:`_count_by_lookup`.
 
     Each set is one bit in a per-server mask; it destroys a copyset if all the copyset's servers have that bit.
     """

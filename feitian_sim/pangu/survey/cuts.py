@@ -22,7 +22,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.survey.bursts import BurstRisk, subset_chance
 from feitian_sim.pangu.survey.domain_losses import by_domain
-from feitian_sim.pangu.survey.layout import Ints, Layout, blocks, distinct_rows, sorted_rows
+from feitian_sim.pangu.survey.layout import Ints, Layout, blocks, distinct_rows, sort_rows
 from feitian_sim.pangu.survey.unseen import estimate_unseen
 
 Floats = npt.NDArray[np.float64]
@@ -175,7 +175,7 @@ def _list_cuts(layout: Layout, servers: Ints, size: int) -> Iterator[npt.NDArray
             is_cut = scheme.fatal(lost)
             for spared in () if is_minimal else pieces.T:
                 is_cut = is_cut & ~scheme.fatal(lost - spared)
-            yield sorted_rows(members[is_cut])
+            yield sort_rows(members[is_cut])
 
 
 def _count_in_bursts(layout: Layout, cuts: Sequence[Cuts], failures: int, stream: Stream) -> Floats:

@@ -50,9 +50,9 @@ def domain_losses(
     below ``count``. If there is only one domain, the risk of two is that of one.
     Each row stands for ``weight`` real ones.
     """
-    lost_counts: Callable[[Masks], npt.NDArray[np.int8]] = scheme.lost_counts
+    count_lost: Callable[[Masks], npt.NDArray[np.int8]] = scheme.count_lost
     if scheme.width <= _TABLE_WIDTH:
-        lost_counts = scheme.lost_counts(np.arange(1 << scheme.width)).take
+        count_lost = scheme.count_lost(np.arange(1 << scheme.width)).take
     fewest, one_chunks, two_chunks = min(scheme.fewest_fatal, count), 0, 0
     # The rows that each domain destroys, and the pairs of domains that destroy rows, with the number of those.
     destroyed = np.zeros(count, dtype=np.int64)
@@ -67,13 +67,13 @@ def domain_losses(
         where, masks, needed = by_domain(where, scheme)
         fewest = next((k for k in range(int(needed.min()), fewest) if _destroy(k, masks[needed <= k], scheme)), fewest)
         where, masks, times = where[needed <= 2], masks[needed <= 2], times[needed <= 2]
-        alone = lost_counts(masks) * times[:, None]
+        alone = count_lost(masks) * times[:, None]
         np.add.at(destroyed, where[alone > 0], times[np.nonzero(alone)[0]])
         one_chunks += int(alone.sum())
         # The other domain of a pair holds no piece of the row, or it holds some.
         two_chunks += int((alone.sum(axis=1) * (count - np.count_nonzero(masks, axis=1))).sum())
         for first, second in combinations(range(masks.shape[1] if len(masks) else 0), 2):
-            both = lost_counts(masks[:, first] | masks[:, second]) * (masks[:, second] != 0)
+            both = count_lost(masks[:, first] | masks[:, second]) * (masks[:, second] != 0)
             two_chunks += int(both @ times)
             a, b = where[both > 0, first].astype(np.int64), where[both > 0, second]
             pairs.append(np.minimum(a, b) * count + np.maximum(a, b))

@@ -49,7 +49,7 @@ class Hierarchy:
             self._parents.insert(0, above[first])
             above = nodes
 
-    def _taken(self, limits: Limits, capacity: Floats, each: float) -> list[Floats]:
+    def _compute_node_loads(self, limits: Limits, capacity: Floats, each: float) -> list[Floats]:
         """What each node takes, by level, if a disk takes ``each`` at most, and a domain its limit times that."""
         taken = [np.minimum(capacity, each)]
         for name, parents in zip(self._levels[1:], self._parents, strict=False):
@@ -63,7 +63,7 @@ class Hierarchy:
         """Return each disk's share of the stored bytes: by capacity, except that no domain exceeds its limit."""
         capacity = capacity_bytes.astype(np.float64)
         piece_bytes = self._max_stored_bytes(limits, width, capacity) / width
-        taken = self._taken(limits, self._by_node(capacity), piece_bytes or float(capacity.sum()))
+        taken = self._compute_node_loads(limits, self._by_node(capacity), piece_bytes or float(capacity.sum()))
         shares = np.ones(1)
         for of_nodes, parents in zip(reversed(taken), reversed(self._parents), strict=True):
             shares = shares[parents] * of_nodes / np.bincount(parents, of_nodes)[parents]
@@ -72,12 +72,12 @@ class Hierarchy:
     def _max_stored_bytes(self, limits: Limits, width: int, capacity: Floats) -> float:
         """The most stored bytes in legal groups of ``width`` pieces, to one part in a million of the capacity."""
         capacity = self._by_node(capacity)
-        if self._taken(limits, capacity, 1.0)[-1].sum() < width:
+        if self._compute_node_loads(limits, capacity, 1.0)[-1].sum() < width:
             return 0.0
         low, high = 1.0, float(capacity.sum()) / width
         each = high
         for _ in range(24):
-            if self._taken(limits, capacity, each)[-1].sum() >= width * each * (1 - 1e-9):
+            if self._compute_node_loads(limits, capacity, each)[-1].sum() >= width * each * (1 - 1e-9):
                 low = each
             else:
                 high = each
@@ -86,16 +86,16 @@ class Hierarchy:
             each = (low + high) / 2
         return low * width
 
-    def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
+    def find_blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
         """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: its size and its disks."""
-        taken = self._taken(limits, np.ones(len(self._nodes[0])), 1.0)
+        taken = self._compute_node_loads(limits, np.ones(len(self._nodes[0])), 1.0)
         if taken[-1].sum() - most * taken[self._depth].max() >= width:
             return []
         worst: list[_Worst] = [[(int(pieces), ()), (0, (node,))] for node, pieces in enumerate(taken[self._depth])]
         for parents, name in zip(self._parents[self._depth :], (*self._levels[self._depth + 1 :], ""), strict=True):
             merged: list[_Worst] = [[(0, ())] for _ in range(int(parents.max()) + 1)]
             for parent, child in zip(parents.tolist(), worst, strict=True):
-                merged[parent] = _combined(merged[parent], child, most)
+                merged[parent] = _divide_losses(merged[parent], child, most)
             worst = [[(min(pieces, limits.get(name, width)), lost) for pieces, lost in node] for node in merged]
         return [(len(lost), np.isin(self._nodes[self._depth], lost)) for pieces, lost in worst[0][1:] if pieces < width]
 
@@ -146,7 +146,7 @@ def can_place(policy: PlacementPolicy, view: ClusterView, disks: Ints, width: in
     return bool(left.alive[list(servers)].all())
 
 
-def _combined(one: _Worst, other: _Worst, most: int) -> _Worst:
+def _divide_losses(one: _Worst, other: _Worst, most: int) -> _Worst:
     """Divide each number of losses between two subtrees in the worst way."""
     return [
         min(

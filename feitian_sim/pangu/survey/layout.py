@@ -31,7 +31,7 @@ def blocks(rows: int) -> Iterator[slice]:
     return (slice(first, first + _BLOCK_ROWS) for first in range(0, rows, _BLOCK_ROWS))
 
 
-def sorted_rows(rows: npt.NDArray[np.integer]) -> npt.NDArray[np.integer]:
+def sort_rows(rows: npt.NDArray[np.integer]) -> npt.NDArray[np.integer]:
     """Sort each row by exchanging whole columns, which for a few columns is faster than sorting row by row."""
     columns = list(np.ascontiguousarray(rows.T))
     for last in range(1, len(columns)):
@@ -132,7 +132,7 @@ class Layout:
     @cached_property
     def sets(self) -> Ints:
         """The distinct copysets as int64[sets, replicas]; each row is sorted, and rows are ordered as in ``codes``."""
-        return self.decoded(self.codes) if self.code is None else self.counted_sets[0]
+        return self.decode_sets(self.codes) if self.code is None else self.counted_sets[0]
 
     @cached_property
     def counted_sets(self) -> tuple[Ints, Ints]:
@@ -144,11 +144,11 @@ class Layout:
         """The distinct copysets, each encoded as one integer, in ascending order."""
         codes = np.empty(len(self.rows), dtype=np.int64)
         for block in blocks(len(codes)):
-            codes[block] = self.encoded(sorted_rows(self.rows[block]))
+            codes[block] = self.encode_sets(sort_rows(self.rows[block]))
         codes.sort()
         return codes[np.r_[True, codes[1:] != codes[:-1]]] if len(codes) else codes
 
-    def encoded(self, sets: npt.NDArray[np.integer]) -> Ints:
+    def encode_sets(self, sets: npt.NDArray[np.integer]) -> Ints:
         """Encode each sorted row of servers as one integer. Raises ValueError if 64 bits are not enough."""
         width = sets.shape[1]
         if self.view.count**width >= 2**63:
@@ -158,8 +158,8 @@ class Layout:
             codes = codes * self.view.count + sets[:, column]
         return codes
 
-    def decoded(self, codes: Ints) -> Ints:
-        """Decode integers from :meth:`encoded` back into rows of ``replicas`` servers."""
+    def decode_sets(self, codes: Ints) -> Ints:
+        """Decode integers from :meth:`encode_sets` back into rows of ``replicas`` servers."""
         sets = np.empty((len(codes), self.replicas), dtype=np.int64)
         for block in blocks(len(codes)):
             left = codes[block]
@@ -198,7 +198,7 @@ class Layout:
     def _list_pairs(self) -> Iterator[Ints]:
         """Yield each pair of different servers of each row once, as the lower times ``view.count`` plus the higher."""
         for block in blocks(len(self.rows)):
-            columns = sorted_rows(self.rows[block]).T.astype(np.int64)
+            columns = sort_rows(self.rows[block]).T.astype(np.int64)
             is_new = np.diff(columns, axis=0, prepend=-1) != 0
             for low, high in combinations(range(self.replicas), 2):
                 codes = columns[low] * self.view.count + columns[high]

@@ -133,6 +133,6 @@ def _writable(tree: Hierarchy, view: ClusterView, server: Ints, service: Service
         return can_place(service.policy, view, np.bincount(server[~lost], minlength=view.count), service.replicas)
 
     for first in range(len(limits)):
-        losses = tree.blocking_losses(dict(list(limits.items())[first:]), service.replicas, most)
+        losses = tree.find_blocking_losses(dict(list(limits.items())[first:]), service.replicas, most)
         most = next((count - 1 for count, lost in losses if not places(lost)), most)
     return most

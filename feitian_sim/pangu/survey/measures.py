@@ -96,7 +96,9 @@ class Movement:
     has_legal_place: bool = True
 
 
-def moved_ratio(before: npt.NDArray[np.integer], after: npt.NDArray[np.integer], *, by_position: bool = False) -> float:
+def compute_moved_ratio(
+    before: npt.NDArray[np.integer], after: npt.NDArray[np.integer], *, by_position: bool = False
+) -> float:
     """Return the fraction of replicas in ``after`` that are on a server or disk that lacked the chunk in ``before``.
 
     ``by_position`` is for stripes, whose pieces differ: one stays only if its own column does.

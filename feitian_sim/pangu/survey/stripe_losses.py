@@ -21,7 +21,14 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
-from feitian_sim.pangu.survey.bursts import ALL_PAIRS, BurstRisk, all_bursts, destroying, estimated_risk, missing_pieces
+from feitian_sim.pangu.survey.bursts import (
+    ALL_PAIRS,
+    BurstRisk,
+    all_bursts,
+    estimate_risk,
+    mask_destructive_bursts,
+    mask_missing_pieces,
+)
 from feitian_sim.pangu.survey.domain_losses import by_domain
 from feitian_sim.pangu.survey.layout import Layout
 
@@ -48,9 +55,9 @@ def stripe_burst_risk(
     rows = _distinct_rows(layout, code)
     if not failures or not layout.chunks:
         return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
-    expected = _expected_chunks(layout, code, failures, stream)
+    expected = _estimate_lost_chunks(layout, code, failures, stream)
     if (failed := all_bursts(layout, failures, len(rows))) is not None or failures == servers:
-        exact = 1.0 if failed is None else float(destroying(code, rows, failed).mean())
+        exact = 1.0 if failed is None else float(mask_destructive_bursts(code, rows, failed).mean())
         return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if not layout.shares_servers and failures < code.fewest_fatal:
         return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
@@ -58,7 +65,7 @@ def stripe_burst_risk(
         # The rule of three.
         return BurstRisk(failures, 1.0, 1 - 3 / _PLAIN, 1.0, False, _PLAIN, expected)
     if layout.shares_servers:
-        each, picked, masks, is_exact = _sampled_losses(layout, code, rows, failures, stream)
+        each, picked, masks, is_exact = _sample_losses(layout, code, rows, failures, stream)
         first = len(rows) * each
         if not len(picked):
             return BurstRisk(failures, 0.0, 0.0, 0.0 if is_exact else min(1.0, 3 / _SAMPLES), is_exact, 0, expected)
@@ -67,26 +74,28 @@ def stripe_burst_risk(
             chosen = (stream.uniforms(count) * len(picked)).astype(np.int64).tolist()
             bits = 1 << np.arange(code.width)
             return [
-                _filled(layout, picked[index], picked[index][masks[index] & bits != 0], failures, stream)
+                _fill_burst(layout, picked[index], picked[index][masks[index] & bits != 0], failures, stream)
                 for index in chosen
             ]
 
     else:
-        chances = _exactly(servers, failures, code.width)
-        steps = np.cumsum([code.fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
+        chances = _compute_hit_chances(servers, failures, code.width)
+        steps = np.cumsum([code.count_fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
         first = len(rows) * float(steps[-1])
 
         def draw(count: int) -> list[Ints]:
             hits = np.searchsorted(steps, stream.uniforms(count) * steps[-1], side="right").tolist()
             picked = rows[(stream.uniforms(count) * len(rows)).astype(np.int64)]
-            return [_burst(layout, code, row, lost, failures, stream) for row, lost in zip(picked, hits, strict=True)]
+            return [
+                _draw_burst(layout, code, row, lost, failures, stream) for row, lost in zip(picked, hits, strict=True)
+            ]
 
     def held(count: int) -> Ints:
         bursts = draw(count)
         words = (bursts[start : start + _WORD_BITS] for start in range(0, count, _WORD_BITS))
-        return np.concatenate([_fatal_stripes(layout, code, rows, word) for word in words])
+        return np.concatenate([_count_fatal_stripes(layout, code, rows, word) for word in words])
 
-    risk = estimated_risk(failures, first, expected, held, 1 if is_rough else _WORK // rows.size)
+    risk = estimate_risk(failures, first, expected, held, 1 if is_rough else _WORK // rows.size)
     if not layout.shares_servers:
         return risk
     # ``first`` is a sample's mean too.
@@ -94,25 +103,25 @@ def stripe_burst_risk(
     return replace(risk, low=max(0.0, risk.low * (1 - error)), high=min(1.0, risk.high * (1 + error)))
 
 
-def _exactly(servers: int, failures: int, members: int) -> list[float]:
+def _compute_hit_chances(servers: int, failures: int, members: int) -> list[float]:
     """By j from 0 to ``members``: the chance that a burst takes j given ones of ``members`` servers, and no other."""
     total = math.comb(servers, failures)
     return [math.comb(servers - members, failures - j) / total if j <= failures else 0.0 for j in range(members + 1)]
 
 
-def _expected_chunks(layout: Layout, code: Redundancy, failures: int, stream: Stream) -> float:
+def _estimate_lost_chunks(layout: Layout, code: Redundancy, failures: int, stream: Stream) -> float:
     """The mean number of chunks that a burst destroys; sampled only if stripes share servers on a large cluster."""
     if not layout.shares_servers:
-        chances = _exactly(len(layout.servers), failures, code.width)
+        chances = _compute_hit_chances(len(layout.servers), failures, code.width)
         return layout.chunks * math.fsum(code.count_destroying_sets(hits) * chance for hits, chance in enumerate(chances))
     rows, counts = layout.distinct
     if (failed := all_bursts(layout, failures, len(rows))) is not None:
-        return layout.weight * float((code.lost_counts(missing_pieces(rows, failed)).mean(axis=1) * counts).sum())
-    each, _, masks, _ = _sampled_losses(layout, code, layout.rows, failures, stream)
-    return layout.weight * len(layout.rows) * each * float(code.lost_counts(masks).mean()) if len(masks) else 0.0
+        return layout.weight * float((code.count_lost(mask_missing_pieces(rows, failed)).mean(axis=1) * counts).sum())
+    each, _, masks, _ = _sample_losses(layout, code, layout.rows, failures, stream)
+    return layout.weight * len(layout.rows) * each * float(code.count_lost(masks).mean()) if len(masks) else 0.0
 
 
-def _sampled_losses(
+def _sample_losses(
     layout: Layout, code: Redundancy, rows: npt.NDArray[np.integer], failures: int, stream: Stream
 ) -> tuple[float, Ints, Ints, bool]:
     """Sample pairs of a stripe and a burst that destroys it, uniformly.
@@ -129,7 +138,7 @@ def _sampled_losses(
     table = np.zeros((most + 1, most + 1))
     for size in range(most + 1):
         table[size, : size + 1] = [
-            math.comb(size, j) * p for j, p in enumerate(_exactly(len(layout.servers), failures, size))
+            math.comb(size, j) * p for j, p in enumerate(_compute_hit_chances(len(layout.servers), failures, size))
         ]
     steps = np.cumsum(table[members] * (np.arange(most + 1) >= needed[:, None]))
     if not steps[-1]:
@@ -148,7 +157,7 @@ def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, s
         keys = stream.uniforms(count * len(servers)).reshape(count, -1)
         failed = np.zeros((layout.view.count, count), dtype=np.bool_)
         failed[servers[np.argpartition(keys, failures - 1, axis=1)[:, :failures].T], np.arange(count)] = True
-        if not destroying(code, some, failed).all():
+        if not mask_destructive_bursts(code, some, failed).all():
             return False
     return True
 
@@ -156,26 +165,26 @@ def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, s
 def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
     """Return the stripes' server rows without duplicates; under an MDS code, the order in a row is ignored."""
     fewest = code.fewest_fatal
-    if code.fatal_sets(fewest) == math.comb(code.width, fewest):
+    if code.count_fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
     return layout.distinct[0]
 
 
-def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int, stream: Stream) -> Ints:
+def _draw_burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int, stream: Stream) -> Ints:
     """Sample ``failures`` failed servers: ``hits`` that together destroy stripe ``row``, the rest outside it."""
     pieces = stream.permutation(code.width)[:hits]
     while not code.is_fatal(mask_of(pieces.tolist())):
         pieces = stream.permutation(code.width)[:hits]
-    return _filled(layout, row, row[pieces], failures, stream)
+    return _fill_burst(layout, row, row[pieces], failures, stream)
 
 
-def _filled(layout: Layout, row: Ints, hit: Ints, failures: int, stream: Stream) -> Ints:
+def _fill_burst(layout: Layout, row: Ints, hit: Ints, failures: int, stream: Stream) -> Ints:
     """Return the servers ``hit`` of stripe ``row``, and random servers outside it, ``failures`` in all."""
     hit, others = np.unique(hit), np.setdiff1d(layout.servers, row, assume_unique=True)
     return np.concatenate([hit, others[stream.permutation(len(others))[: failures - len(hit)]]])
 
 
-def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[Ints]) -> Ints:
+def _count_fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[Ints]) -> Ints:
     """Return the number of stripes destroyed by each of up to 64 sets of failed servers (``bursts``)."""
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):

@@ -19,7 +19,7 @@ import numpy.typing as npt
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.config.cell import PanguConfig, SurveyConfig
-from feitian_sim.pangu.dataset import Dataset, dealt_disks, group_lengths, laid_out, preloaded_disks
+from feitian_sim.pangu.dataset import Dataset, assign_piece_disks, choose_disks, group_lengths, lay_out_dataset
 from feitian_sim.pangu.facts.core import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.computed import BLOCK_ROWS, compute_locations
@@ -35,9 +35,9 @@ from feitian_sim.pangu.survey.measures import (
     Movement,
     Spread,
     apart_ratio,
+    compute_moved_ratio,
     fill_ratio,
     growth_optimum,
-    moved_ratio,
     removal_optimum,
     spare_domains,
     spread_of,
@@ -142,7 +142,7 @@ def survey(
         two_racks_lost=two_racks_lost,
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
         spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
-        grown=_grown(layout, disk_bytes, policy, requested, cluster, config),
+        grown=_survey_growth(layout, disk_bytes, policy, requested, cluster, config),
         has_known_racks=not cluster.unknown_racks,
     )
 
@@ -189,22 +189,22 @@ def assign_disks(layout: Layout, policy: PlacementPolicy, rows: Servers | None =
     view = layout.view
     if rows is None:
         sizes = layout.lengths.astype(np.int64) if layout.code is None else group_lengths(layout.lengths, layout.code)
-        given = preloaded_disks(policy, view, layout.rows, sizes)
-        rows = dealt_disks(view, layout.rows, given, shares_servers=layout.shares_servers)
+        given = choose_disks(policy, view, layout.rows, sizes)
+        rows = assign_piece_disks(view, layout.rows, given, shares_servers=layout.shares_servers)
     return Disks(view.disk_list.server, view.disk_list.capacity_bytes, rows)
 
 
-def made_layout(
+def make_layout(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig
 ) -> tuple[Layout, Dataset]:
     """Compute the replica placement that this simulation would start with. Raises ScenarioError."""
-    dataset, rows = laid_out(sim, view, policy, config)
+    dataset, rows = lay_out_dataset(sim, view, policy, config)
     if rows is None:
         rows = np.zeros((0, config.scheme.width), dtype=np.int32)
     return Layout(view, rows, dataset.lengths, config.code, config.allocation_unit), dataset
 
 
-def _grown(
+def _survey_growth(
     layout: Layout,
     disk_bytes: Floats,
     policy: PlacementPolicy,
@@ -221,7 +221,7 @@ def _grown(
         racks = enumerate(cluster.inventory.by_rack())
         model = next(rack for rack, kinds in racks if any(kind.name == requested.kind_added for kind in kinds))
     like = np.flatnonzero((view.rack == model) & (view.capacity_bytes > 0))
-    bigger = _extended(view, np.tile(like, requested.racks_added), requested.racks_added)
+    bigger = _add_racks(view, np.tile(like, requested.racks_added), requested.racks_added)
     added = bigger.capacity_bytes[view.count :]
     optimum = growth_optimum(int(view.capacity_bytes[layout.servers].sum()), int(added.sum()))
     listed = bigger.disk_list
@@ -232,7 +232,7 @@ def _grown(
     )
     balanced = np.bincount(listed.server[present], shares, bigger.count)
     if policy.computes:
-        recompute = _recompute_chunks if policy.disk_groups(view) is None else _recomputed
+        recompute = _recompute_chunks if policy.disk_groups(view) is None else _measure_remapping
         moved = recompute(policy, view, bigger, config)
     else:
         held_bytes = np.bincount(view.disk_list.server, disk_bytes, bigger.count) * bigger.alive
@@ -255,14 +255,14 @@ def measure_removal(layout: Layout, policy: PlacementPolicy, config: PanguConfig
         # No legal place is left. The policy would misplace every chunk of the sample, one by one.
         return Movement(-len(gone), optimum, optimum, has_legal_place=False)
     try:
-        moved = max(optimum, _recomputed(policy, view, smaller, config))
+        moved = max(optimum, _measure_remapping(policy, view, smaller, config))
     except PlacementImpossible:
         # Too few servers or racks are left to place a chunk again: the remaining replicas stay where they are.
         return Movement(-len(gone), optimum, optimum, has_legal_place=False)
     return Movement(-len(gone), moved, optimum)
 
 
-def _recomputed(policy: PlacementPolicy, before: ClusterView, after: ClusterView, config: PanguConfig) -> float:
+def _measure_remapping(policy: PlacementPolicy, before: ClusterView, after: ClusterView, config: PanguConfig) -> float:
     """Return the fraction of replicas that ``policy`` places differently in ``after`` than in ``before``.
 
     Return 0 for a policy whose placements are stored rather than computed.
@@ -275,7 +275,7 @@ def _recomputed(policy: PlacementPolicy, before: ClusterView, after: ClusterView
     if old is None or new is None:
         old, new = (compute_locations(policy, view, config.scheme.width, BLOCK_ROWS) for view in (before, after))
     # Groups that have no place for a piece stay where they are.
-    return moved_ratio(old, new, by_position=is_code) if new.min() >= 0 else 0.0
+    return compute_moved_ratio(old, new, by_position=is_code) if new.min() >= 0 else 0.0
 
 
 def _recompute_chunks(policy: PlacementPolicy, view: ClusterView, grown: ClusterView, config: PanguConfig) -> float:
@@ -292,10 +292,12 @@ def _recompute_chunks(policy: PlacementPolicy, view: ClusterView, grown: Cluster
     policy.prepare(start, width, stream)
     old = compute_locations(policy, start, width, BLOCK_ROWS)
     policy.add_servers(start, np.flatnonzero(grown.alive & ~start.alive).tolist(), stream)
-    return moved_ratio(old, compute_locations(policy, grown, width, BLOCK_ROWS), by_position=config.scheme.is_code)
+    return compute_moved_ratio(
+        old, compute_locations(policy, grown, width, BLOCK_ROWS), by_position=config.scheme.is_code
+    )
 
 
-def _extended(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> ClusterView:
+def _add_racks(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> ClusterView:
     each = len(like) // racks
     rack = np.repeat(np.arange(racks, dtype=np.int32), each)
     listed = view.disk_list

@@ -38,14 +38,14 @@ from feitian_sim.pangu.batched.copies.state import REPAIR, RESPREAD, LogRow
 from feitian_sim.pangu.batched.facts import DataLost, Weighted
 from feitian_sim.pangu.batched.loads.disk_latencies import DiskLatencies
 from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
-from feitian_sim.pangu.batched.loads.request_hardware import create_caches, demands, subtract_cache_hits
+from feitian_sim.pangu.batched.loads.request_hardware import create_caches, list_demands, subtract_cache_hits
 from feitian_sim.pangu.batched.loads.request_progress import RequestProgress
 from feitian_sim.pangu.batched.loads.requests import Requests
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, find_fill_shortfalls, find_row_shortfalls
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.layout import laid_out
+from feitian_sim.pangu.batched.table.layout import lay_out_table
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
@@ -184,7 +184,7 @@ class BatchedRuns:
                 self.layout, self.rebalancer, self._survey = placed
             else:
                 release_layout()
-                self.layout = laid_out(sim, self.datacenter, policy, config, weight)
+                self.layout = lay_out_table(sim, self.datacenter, policy, config, weight)
                 self._survey = ()
         # The layout holds objects of the users' classes, so each run on it starts from their present state.
         self._plugin_state = PluginSnapshot(part.own.made for part in loaded.policies)
@@ -465,7 +465,7 @@ class BatchedRuns:
         cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
             mean_load = MeanLoad(datacenter, cell, self._config)
-            all_demands = zip(demands(loads, self._config, datacenter), loads.values(), strict=True)
+            all_demands = zip(list_demands(loads, self._config, datacenter), loads.values(), strict=True)
             misses = [subtract_cache_hits(demand, load, self._caches) for demand, load in all_demands]
             spread_loads = partial(mean_load.expect, misses)
             spread_loads()

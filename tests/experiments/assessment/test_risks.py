@@ -27,7 +27,7 @@ from feitian_sim.experiments.losses.figures import YEAR_S
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.durability.outage import estimate_loss_chance
 from feitian_sim.pangu.durability.table import PieceTable, masks_of
-from feitian_sim.pangu.durability.waits import measured_waits
+from feitian_sim.pangu.durability.waits import measure_waits
 from feitian_sim.pangu.placement.policy import all_differ
 from feitian_sim.pangu.redundancy import Replication, redundancy_from
 from feitian_sim.scenario import load_text
@@ -257,5 +257,5 @@ def test_probes_that_agree_do_not_hide_a_wait_for_the_replacement() -> None:
     def probe(_disks, _source, group, level, _stream):
         return np.array([group]), np.array([level]), np.array([next(waits_s)])
 
-    waits = measured_waits(estimator.table, estimator.faults.sources, probe, math.inf, Stream(1), has_fixed_targets=True)
+    waits = measure_waits(estimator.table, estimator.faults.sources, probe, math.inf, Stream(1), has_fixed_targets=True)
     assert waits.quantiles_s[0, 0].mean() == pytest.approx(101, rel=0.05)

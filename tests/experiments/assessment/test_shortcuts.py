@@ -18,7 +18,7 @@ from feitian_sim.experiments.assessment.switch import measure_switch
 from feitian_sim.experiments.assessment.utilisation import measure_worst_utilisation
 from feitian_sim.experiments.losses.estimator import LossEstimator
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.durability.waits import measured_waits
+from feitian_sim.pangu.durability.waits import measure_waits
 from feitian_sim.scenario import load
 from tests.support.design_tables import ASSUMPTIONS
 
@@ -151,7 +151,7 @@ def test_one_large_probe_suffices_only_for_failures_that_are_alike(
 
     sources = estimator.faults.sources
     alike_levels = estimator._count_alike_levels()
-    measured_waits(estimator.table, sources, probe, math.inf, Stream(1), precision, alike_levels=alike_levels)
+    measure_waits(estimator.table, sources, probe, math.inf, Stream(1), precision, alike_levels=alike_levels)
     assert [levels.count(1), levels.count(2)] == probe_counts
 
 

@@ -74,7 +74,7 @@ def test_written_files_avoid_what_is_down_and_are_repaired_and_counted(pangu):
     assert not np.isin(table.disks[first:], [0, 1, 4]).any()
     assert all(runs.layout.policy.satisfied(cell.view, row) for row in table.server_of[table.disks[first:]].tolist())
     sim.run_until(9 * MINUTE)
-    lost = cell.table.held_by(7)
+    lost = cell.table.count_pieces_on(7)
     repaired = cell.scheduler.lanes[REPAIR].pieces
     sim.run_until(3 * HOUR)
     assert cell.scheduler.lanes[REPAIR].pieces - repaired >= 0.9 * lost > 100

@@ -241,7 +241,7 @@ def test_a_burst_loses_and_reads_what_the_scheme_says_of_the_table(scheme):
     runs = BatchedRuns(loaded(pangu, cluster=HUNDRED, faults=[burst], duration="1d"))
     code, outcome = runs.layout.scheme, runs.simulate(0)
     masks = ((runs.layout.servers() % 10 == 0) << np.arange(code.width)).sum(axis=1)
-    assert outcome.lost_chunks == code.lost_counts(masks).sum() > 0
+    assert outcome.lost_chunks == code.count_lost(masks).sum() > 0
     assert outcome.repaired_pieces == np.bitwise_count(masks[~code.fatal(masks)]).sum()
     reads = 0
     for mask in masks[~code.fatal(masks)].tolist():
@@ -365,7 +365,7 @@ def test_through_a_storm_every_group_and_byte_is_accounted_for(pangu):
         lost = table.scheme.fatal(gone)
         counted.append(((away == 0).sum(), ((away != 0) & ~lost).sum(), lost.sum()))
         assert table.counts.unavailable_groups == (table.scheme.fatal(away) & ~lost).sum()
-        assert table.counts.lost_chunks <= table.scheme.lost_counts(gone).sum() <= table.counts.lost_chunks + 3
+        assert table.counts.lost_chunks <= table.scheme.count_lost(gone).sum() <= table.counts.lost_chunks + 3
         assert np.array_equal(np.bincount(disks.ravel(), minlength=len(is_up))[:-1], table.arrays.held[:-1])
         servers = np.sort(table.arrays.server_of[disks], axis=1)
         assert not ((servers[:, 1:] == servers[:, :-1]) & (servers[:, 1:] >= 0)).any()

@@ -115,6 +115,6 @@ def test_p6_disks_are_balanced_under_writes_and_failures():
     harness.settle(20)
     assert harness.table("pangu.disk_move")
     assert not harness.table("pangu.chunk_lost")
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
     for replicas in harness.cell.local_replicas.values():
         assert replicas.used_bytes == replicas.holdings()[2].sum()

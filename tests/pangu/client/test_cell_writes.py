@@ -103,7 +103,7 @@ def test_a_replica_that_dies_in_mid_write_costs_time_and_no_data():
     assert harness.do(client.read_file("/f")) == [640 * MIB]
     for chunk in harness.chunks("/f"):
         assert len([server for server in harness.holders(chunk) if server != victim]) == 3
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
 
 
 def test_appends_continue_when_the_primary_dies():
@@ -124,7 +124,7 @@ def test_appends_continue_when_the_primary_dies():
     ]
     harness.do(*(appends(client, 10) for client in alive))
     harness.settle()
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
     appended = [
         (extent.writer, extent.sequence)
         for number in harness.chunks("/log")

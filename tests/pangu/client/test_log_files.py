@@ -399,7 +399,7 @@ def test_p12_what_only_the_first_replica_has_is_lost_with_it(acknowledged_by, ac
     new = harness.client("r0/m0", "new")
     harness.do(new.recover_log(path))
     assert values(harness, path, new) == list(range(10))
-    acknowledged_files = harness.cell.truth.acknowledged_files()
+    acknowledged_files = harness.cell.truth.count_acknowledged_files()
     assert acknowledged_files.lost_metadata + acknowledged_files.lost_bytes == lost
 
 

@@ -9,7 +9,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.placement.spread import under_rule
-from feitian_sim.pangu.survey.measures import moved_ratio
+from feitian_sim.pangu.survey.measures import compute_moved_ratio
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.testing.placement import cluster
@@ -88,7 +88,7 @@ def test_a_run_moves_the_difference_between_the_maps():
     grown = layout.view.copy()
     grown.alive[:] = True
     before, after = (layout.policy.disk_groups(view) for view in (layout.view, grown))
-    difference = moved_ratio(before, after, by_position=True)
+    difference = compute_moved_ratio(before, after, by_position=True)
     assert difference == pytest.approx(0.175, rel=0.05)
     assert build(loaded).run().metrics["pangu.balance_moved_bytes"] == pytest.approx(difference * 1440e9, rel=0.05)
 

@@ -10,13 +10,13 @@ import pytest
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.durability.config import DurabilityConfig, StatedRepair
-from feitian_sim.pangu.durability.counting import counted_losses
-from feitian_sim.pangu.durability.cycles import biased_losses
+from feitian_sim.pangu.durability.counting import estimate_by_counting
+from feitian_sim.pangu.durability.cycles import estimate_by_biasing
 from feitian_sim.pangu.durability.estimates import Degenerate, Estimate, Losses
 from feitian_sim.pangu.durability.sources import BINS, EVEN, QUANTILES, Source, middles
 from feitian_sim.pangu.durability.table import PieceTable
-from feitian_sim.pangu.durability.verdict import Finding, best, evaluated, markov_mttdl_s
-from feitian_sim.pangu.durability.waits import Waits, stated_waits
+from feitian_sim.pangu.durability.verdict import Finding, choose_best, cross_check, markov_mttdl_s
+from feitian_sim.pangu.durability.waits import Waits, build_stated_waits
 from feitian_sim.pangu.redundancy import mask_of, redundancy_from
 
 HOUR, YEAR = 3600.0, 31_557_600.0
@@ -51,12 +51,12 @@ def burst(disks: int, taken: int, members_of: int = 1) -> Source:
 
 
 def stated(sources, time="24h", order="parallel", scrub_s=math.inf) -> Waits:
-    return stated_waits(sources, StatedRepair.model_validate({"time": time, "order": order}), scrub_s)
+    return build_stated_waits(sources, StatedRepair.model_validate({"time": time, "order": order}), scrub_s)
 
 
 def both(table, sources, waits) -> list[Losses]:
-    counted, _ = counted_losses(table, sources, waits, HORIZON_S, 0.01, stream("counting"))
-    return [counted, biased_losses(table, sources, waits, HORIZON_S, CONFIG, stream("biasing"))]
+    counted, _ = estimate_by_counting(table, sources, waits, HORIZON_S, 0.01, stream("counting"))
+    return [counted, estimate_by_biasing(table, sources, waits, HORIZON_S, CONFIG, stream("biasing"))]
 
 
 def assert_near(found: Estimate, exact: float, error: float = 0.03) -> None:
@@ -91,9 +91,9 @@ def test_biasing_holds_where_failures_are_not_rare_and_counting_rejects():
     table, sources = table_of("replicas-3", 3, 1), [each_disk(3, 10)]
     waits = stated(sources, {"kind": "exponential", "mean": "100h"})
     exact = HORIZON_S / markov_mttdl_s(table.scheme, YEAR / 10, 100 * HOUR, is_serial=False)
-    assert_near(biased_losses(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, exact)
+    assert_near(estimate_by_biasing(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, exact)
     with pytest.raises(Degenerate, match="too often"):
-        counted_losses(table, sources, waits, HORIZON_S, 0.01, stream())
+        estimate_by_counting(table, sources, waits, HORIZON_S, 0.01, stream())
 
 
 @pytest.mark.slow
@@ -141,8 +141,10 @@ def test_an_outage_of_the_last_copy_delays_the_repair():
     waits = Waits(np.array([60.0, math.inf]).repeat(QUANTILES).reshape(2, 1, QUANTILES), np.zeros(2))
     down = 10 * HOUR / YEAR
     exposed = 60 / YEAR + down * (down / 2 + 60 / YEAR) + 60 / YEAR * down
-    assert_near(biased_losses(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, 100 * 2 * 0.01 * 0.01 * exposed)
-    assert "outages that delay repairs" in counted_losses(table, sources, waits, HORIZON_S, 0.01, stream())[1]
+    assert_near(
+        estimate_by_biasing(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, 100 * 2 * 0.01 * 0.01 * exposed
+    )
+    assert "outages that delay repairs" in estimate_by_counting(table, sources, waits, HORIZON_S, 0.01, stream())[1]
 
 
 @pytest.mark.slow
@@ -154,7 +156,7 @@ def test_a_burst_loses_what_trying_every_burst_shows(scheme: str, taken: int, me
     lost = []
     for members in combinations(range(16 // members_of), taken):
         masks = [mask_of(np.flatnonzero(row).tolist()) for row in np.isin(source.member[table.disks], members)]
-        lost.append(table.scheme.lost_counts(np.array(masks)).astype(int))
+        lost.append(table.scheme.count_lost(np.array(masks)).astype(int))
     chunks = np.array(lost)
     for losses in both(table, [source], stated([source])):
         assert_near(losses.incidents, chunks.any(axis=1).mean())
@@ -167,18 +169,18 @@ def test_a_burst_loses_what_trying_every_burst_shows(scheme: str, taken: int, me
 def test_a_failure_during_the_repair_of_a_burst_is_found_by_biasing_and_named_by_counting():
     table, sources = table_of("replicas-3", 10, 1), [burst(10, 2), each_disk(10, 1e-5)]
     waits = stated(sources, "1h")
-    counted, left_out = counted_losses(table, sources, waits, HORIZON_S, 0.01, stream())
+    counted, left_out = estimate_by_counting(table, sources, waits, HORIZON_S, 0.01, stream())
     assert "failures during the repair of a burst" in left_out
     # The burst takes two of the three, and the third fails within an hour before or after it.
     exact = 3 / 45 * 1e-5 * 2 * HOUR / YEAR
     assert counted.groups.value < exact / 1000
-    assert_near(biased_losses(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, exact)
+    assert_near(estimate_by_biasing(table, sources, waits, HORIZON_S, CONFIG, stream()).groups, exact)
 
 
 def test_biasing_rejects_where_nothing_is_repaired_within_the_horizon():
     table, sources = table_of("replicas-3", 3, 1), [each_disk(3, 0.02)]
     with pytest.raises(Degenerate, match="do not renew"):
-        biased_losses(table, sources, stated(sources, "500year"), HORIZON_S, CONFIG, stream())
+        estimate_by_biasing(table, sources, stated(sources, "500year"), HORIZON_S, CONFIG, stream())
 
 
 def finding(method, value: float, half: float, effective: float, left_out: str = "") -> Finding:
@@ -188,15 +190,15 @@ def finding(method, value: float, half: float, effective: float, left_out: str =
 
 def test_an_effective_sample_below_100_is_rejected():
     few, enough = ({"biasing": finding("biasing", 1, 0.2, samples)} for samples in (99, 100))
-    assert "effective sample size is 99" in evaluated(few, None)["biasing"].refused
-    assert best(evaluated(few, None)) is None
-    assert best(evaluated(enough, None)) is not None
+    assert "effective sample size is 99" in cross_check(few, None)["biasing"].refused
+    assert choose_best(cross_check(few, None)) is None
+    assert choose_best(cross_check(enough, None)) is not None
 
 
 def test_a_result_three_standard_errors_from_a_closed_form_is_rejected():
     findings = {"biasing": finding("biasing", 1, 0.0196, 10_000)}
-    assert not evaluated(findings, Estimate.exact(1.029))["biasing"].refused
-    assert "below the Markov chain" in evaluated(findings, Estimate.exact(1.031))["biasing"].refused
+    assert not cross_check(findings, Estimate.exact(1.029))["biasing"].refused
+    assert "below the Markov chain" in cross_check(findings, Estimate.exact(1.031))["biasing"].refused
 
 
 def test_a_few_simulated_losses_refute_a_small_number():
@@ -205,7 +207,7 @@ def test_a_few_simulated_losses_refute_a_small_number():
         "plain": Finding("plain", Losses(seen, seen, seen, seen)),
         "biasing": finding("biasing", 0.01, 0.001, 999),
     }
-    assert "below plain simulation" in evaluated(findings, None)["biasing"].refused
+    assert "below plain simulation" in cross_check(findings, None)["biasing"].refused
 
 
 @pytest.mark.parametrize(("size_bytes", "is_refused"), [(0.3, True), (1, False), (5, False)])
@@ -216,15 +218,15 @@ def test_the_bytes_of_a_few_simulated_losses_refute_only_a_smaller_figure(size_b
         "plain": Finding("plain", Losses(seen, seen, seen, seen)),
         "biasing": Finding("biasing", Losses(count, count, size, size)),
     }
-    assert bool(evaluated(findings, None)["biasing"].refused) == is_refused
+    assert bool(cross_check(findings, None)["biasing"].refused) == is_refused
 
 
 def test_a_lower_bound_refutes_only_what_lies_below_it_and_is_not_the_answer():
     bound = finding("counting", 1, 0.001, math.inf, "outages")
-    above, below = (evaluated({"counting": bound, "biasing": finding("biasing", x, 0.02, 999)}, None) for x in (2, 0.5))
-    assert best(above) is above["biasing"]
+    above, below = (cross_check({"counting": bound, "biasing": finding("biasing", x, 0.02, 999)}, None) for x in (2, 0.5))
+    assert choose_best(above) is above["biasing"]
     assert not above["counting"].refused
-    assert best(below) is None
+    assert choose_best(below) is None
 
 
 @pytest.mark.slow
@@ -242,7 +244,9 @@ def test_incidents_late_in_a_repair_are_sampled_as_precisely_as_stated() -> None
     waits = Waits(np.tile(repair_s * middles(EVEN), (1, 2, 1)), np.zeros(1))
     config = DurabilityConfig(precision=0.1)
     expected = math.perm(disk_count, 3) * (per_year / YEAR) ** 3 * repair_s**2 / 2 * HORIZON_S
-    estimates = [biased_losses(table, sources, waits, HORIZON_S, config, stream(str(run))).incidents for run in range(12)]
+    estimates = [
+        estimate_by_biasing(table, sources, waits, HORIZON_S, config, stream(str(run))).incidents for run in range(12)
+    ]
     errors = np.array([estimate.value / expected - 1 for estimate in estimates])
     scatter = math.sqrt((errors * errors).mean())
     assert scatter < config.precision

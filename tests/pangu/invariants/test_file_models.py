@@ -19,9 +19,9 @@ def _read(content: str, started_ns: int = 100, start: int = 0, end: int = -1) ->
 
 def _log(*acknowledged: tuple[int, int, str], sent: str = "a#1+0:4 b#1+0:2 b#2+0:2") -> FileModel:
     model = FileModel()
-    model.sent(SimpleNamespace(chunk=1, content=sent))
+    model.record_sent(SimpleNamespace(chunk=1, content=sent))
     wrong = [
-        model.acknowledged(now_ns, SimpleNamespace(chunk=1, offset_bytes=offset_bytes, content=content))
+        model.record_acknowledged(now_ns, SimpleNamespace(chunk=1, offset_bytes=offset_bytes, content=content))
         for now_ns, offset_bytes, content in acknowledged
     ]
     assert not any(wrong)
@@ -59,7 +59,9 @@ def test_a_torn_record_is_not_what_anybody_sent():
 
 def test_two_acknowledged_writes_have_places_of_their_own():
     model = _log((10, 0, "a#1+0:4"))
-    assert "where a#1+0:4 is" in model.acknowledged(20, SimpleNamespace(chunk=1, offset_bytes=2, content="b#1+0:2"))
+    assert "where a#1+0:4 is" in model.record_acknowledged(
+        20, SimpleNamespace(chunk=1, offset_bytes=2, content="b#1+0:2")
+    )
 
 
 def test_a_chunk_of_the_dataset_is_one_write_of_its_own():

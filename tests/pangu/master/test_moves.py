@@ -214,7 +214,7 @@ def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_t
     found = [row["chunk"] for row in harness.table("pangu.chunk_available")]
     assert [row["chunk"] for row in harness.table("pangu.chunk_unavailable")] == found
     assert who == "r0/m0" or not found
-    acknowledged_files = harness.cell.truth.acknowledged_files()
+    acknowledged_files = harness.cell.truth.count_acknowledged_files()
     assert acknowledged_files.lost_bytes == acknowledged_files.lost_metadata == 0
     assert {row["server"] for row in harness.table("pangu.drained")} == {"r1/m1", "r2/m2"}
     assert set(redundancy(harness)) == {3}
@@ -301,7 +301,7 @@ def test_p6_an_appender_moves_on_from_a_server_that_is_drained():
     harness.do(appends())
     harness.settle(2)
     assert [row["server"] for row in harness.table("pangu.drained")] == [holder.name]
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
     assert set(redundancy(harness)) == {3}
 
 

@@ -65,7 +65,7 @@ def stormy(seed: int, kind: str) -> CellHarness:
 @pytest.mark.parametrize("kind", ["greedy", "lazy"])
 def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
     harness = stormy(list(REBALANCERS).index(kind) + 1, kind)
-    acknowledged_files = harness.cell.truth.acknowledged_files()
+    acknowledged_files = harness.cell.truth.count_acknowledged_files()
     assert acknowledged_files.lost_bytes == acknowledged_files.lost_metadata == 0
     assert not harness.table("pangu.wrong_bytes")
     back = {row["chunk"] for row in harness.table("pangu.chunk_available")}

@@ -42,8 +42,10 @@ def last_move_s(result):
 @pytest.fixture
 def examined(monkeypatch):
     """The chunks that rebalancers have checked against a target."""
-    chunks, fitting = [], Plan.fitting
-    monkeypatch.setattr(Plan, "fitting", lambda plan, chunk, *rest: chunks.append(chunk) or fitting(plan, chunk, *rest))
+    chunks, fitting = [], Plan.find_fitting_move
+    monkeypatch.setattr(
+        Plan, "find_fitting_move", lambda plan, chunk, *rest: chunks.append(chunk) or fitting(plan, chunk, *rest)
+    )
     return chunks
 
 

@@ -72,7 +72,7 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
         f"{{kind: disk-fail, rate: 0.3/h, {anywhere}}}]",
         "load=[{kind: write, file_size: 1MiB, lifetime: 10m, arrival: {kind: poisson, rate: 1/min}}]",
     )
-    by_missing = GroupTable.by_missing
+    by_missing = GroupTable.count_by_missing
 
     def compare(table: GroupTable):
         counts = by_missing(table)
@@ -82,7 +82,7 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
         return counts
 
     # Each sample scans the table.
-    monkeypatch.setattr(GroupTable, "by_missing", compare)
+    monkeypatch.setattr(GroupTable, "count_by_missing", compare)
     assert measure("repair-time-counts-idle-hours", *settings)["pangu.critical_group_s"] > 0
 
 

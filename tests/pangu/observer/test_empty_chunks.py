@@ -34,7 +34,7 @@ def test_a_chunk_without_replicas_is_lost_only_if_it_has_bytes(size_bytes: int, 
     harness.settle(2)
     assert not context.locations.servers(chunk)
     truth = harness.cell.truth
-    assert (truth.survival().lost, truth.acknowledged_files().lost_bytes) == (lost, lost)
+    assert (truth.survival().lost, truth.count_acknowledged_files().lost_bytes) == (lost, lost)
     # The master does not know whether an open chunk has bytes, and reports it as unavailable only.
     assert len(harness.table("pangu.chunk_lost")) == (lost if is_sealed else 0)
     if not size_bytes:

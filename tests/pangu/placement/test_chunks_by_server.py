@@ -14,5 +14,5 @@ def test_each_server_gets_its_chunks_in_order(servers: int, monkeypatch: pytest.
     draws = np.random.default_rng(servers)
     # The first server holds nothing.
     placed = np.array([1 + draws.permutation(servers - 1)[:3] for _ in range(1000)], dtype=np.int32)
-    found = [chunks.tolist() for chunks in dataset.by_server(placed, servers)]
+    found = [chunks.tolist() for chunks in dataset.list_chunks_by_server(placed, servers)]
     assert found == [np.flatnonzero((placed == server).any(axis=1)).tolist() for server in range(servers)]

@@ -13,10 +13,10 @@ from feitian_sim.experiments.importers.ceph import import_ceph
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.mixing import Rankings, mixed
+from feitian_sim.pangu.placement.mixing import Rankings, hash_pairs
 from feitian_sim.pangu.placement.policy import all_differ
 from feitian_sim.pangu.placement.spread import SpreadRule, under_rule
-from feitian_sim.pangu.survey.measures import moved_ratio
+from feitian_sim.pangu.survey.measures import compute_moved_ratio
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import Loaded, build, load, load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
@@ -65,11 +65,11 @@ def test_crush_agrees_with_crushtool(hosts, disks, width, groups, fullest, moved
         old = groups_of(policy, before)
         peaks.append(np.bincount(old.ravel()).max() / (old.size / hosts / disks))
     assert fullest[0] - 0.06 <= np.mean(peaks) <= fullest[1] + 0.06
-    assert moved_ratio(old, groups_of(policy, after), by_position=width > 3) == pytest.approx(moved, rel=0.1)
+    assert compute_moved_ratio(old, groups_of(policy, after), by_position=width > 3) == pytest.approx(moved, rel=0.1)
 
 
 def test_a_ranking_follows_the_weights_and_an_appended_item_only_takes_its_share():
-    keys, rows = mixed(np.arange(40_000), np.array([7])), np.arange(40_000)
+    keys, rows = hash_pairs(np.arange(40_000), np.array([7])), np.arange(40_000)
     before, after = (Rankings(keys, np.cumsum(weights)).draw(rows) for weights in ([1.0, 4, 2], [1.0, 4, 2, 13]))
     assert np.bincount(after) / len(rows) == pytest.approx([0.05, 0.2, 0.1, 0.65], abs=0.008)
     assert ((after == before) | (after == 3)).all()

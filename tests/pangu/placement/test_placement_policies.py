@@ -321,12 +321,12 @@ def test_hashed_load_is_proportional_to_capacity(policy: type[HashedGroupsPlacem
 
 
 def test_the_hash_is_splitmix64():
-    from feitian_sim.pangu.placement.mixing import mixed
+    from feitian_sim.pangu.placement.mixing import hash_pairs
 
     # The first two numbers of the reference generator from the state 0; each adds the golden ratio once more.
     golden = np.array([0x9E3779B97F4A7C15], dtype=np.uint64)
-    assert int(mixed(np.zeros(1, dtype=np.uint64), np.zeros(1, dtype=np.int64))[0]) == 0xE220A8397B1DCDAF
-    assert int(mixed(golden, np.zeros(1, dtype=np.int64))[0]) == 0x6E789E6AA1B965F4
+    assert int(hash_pairs(np.zeros(1, dtype=np.uint64), np.zeros(1, dtype=np.int64))[0]) == 0xE220A8397B1DCDAF
+    assert int(hash_pairs(golden, np.zeros(1, dtype=np.int64))[0]) == 0x6E789E6AA1B965F4
 
 
 @pytest.mark.parametrize("machines", [[10] * 12, [4, 30, 9, 17, 11, 8]])

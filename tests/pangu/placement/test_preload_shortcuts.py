@@ -6,10 +6,10 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.columns import constant, counted, summed
+from feitian_sim.pangu.columns import constant, count_values, sum_by_group
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries, disks_by_rank, position
-from feitian_sim.pangu.placement.in_turn import _derived, place_in_turn
+from feitian_sim.pangu.placement.in_turn import _derive_uniforms, place_in_turn
 from feitian_sim.pangu.placement.pangu import PanguPlacement
 
 RACKS = np.repeat(np.arange(5), [3, 1, 5, 4, 2])
@@ -32,10 +32,10 @@ def test_equal_disks_are_those_of_each_replicas_position(server: int, disks: int
 
 
 def test_columns_are_counted_and_summed() -> None:
-    assert counted(np.tile([[0, 2], [2, 3]], (50_000, 1)), 5).tolist() == [50_000, 0, 100_000, 50_000, 0]
+    assert count_values(np.tile([[0, 2], [2, 3]], (50_000, 1)), 5).tolist() == [50_000, 0, 100_000, 50_000, 0]
     groups = np.array([2, 0, 2])
-    assert summed(np.array([5, 6, 7]), groups, 4) == [6, 0, 12, 0]
-    assert summed(constant(100, 3, np.int8), groups, 4) == [100, 0, 200, 0]
+    assert sum_by_group(np.array([5, 6, 7]), groups, 4) == [6, 0, 12, 0]
+    assert sum_by_group(constant(100, 3, np.int8), groups, 4) == [100, 0, 200, 0]
 
 
 @pytest.mark.slow
@@ -61,7 +61,7 @@ def test_the_loop_without_branches_follows_its_description(choices: int, prefere
 def test_derived_draws_are_splitmix64() -> None:
     """The outputs of the reference implementation, splitmix64.c by S. Vigna, for the seed 1234567."""
     published = [6457827717110365317, 3203168211198807973, 9817491932198370423]
-    draws = _derived(np.array([1234567 * 2.0**-53]), 3)
+    draws = _derive_uniforms(np.array([1234567 * 2.0**-53]), 3)
     assert draws[0].tolist() == [(word >> 33) / 2**31 for word in published]
 
 

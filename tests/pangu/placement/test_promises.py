@@ -10,7 +10,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement.spread import with_spread
-from feitian_sim.pangu.survey.survey import made_layout
+from feitian_sim.pangu.survey.survey import make_layout
 from feitian_sim.testing.placement import cluster
 
 PAGE = Path(__file__).parents[3] / "docs/how-to/spread-rules.md"
@@ -92,7 +92,7 @@ def find_broken_promises(kind: str, shape: Shape, redundancy: str, seed: int) ->
     promise = read_promises()[kind][scheme.is_code]
     try:
         policy = with_spread(placement_from(kind), config, view, scheme)
-        layout, _ = made_layout(Simulation(seed=seed), view, policy, config)
+        layout, _ = make_layout(Simulation(seed=seed), view, policy, config)
     except ScenarioError as error:
         is_documented = promise == "One" and len(shape.rack_sizes) < scheme.width
         return [] if is_documented else [f"is rejected: {error}"]

@@ -69,11 +69,11 @@ class PlacedError(Exception):
 
 def describe_start(settings, model, monkeypatch):
     """Return the rule, the size and the disks of the initial layout; None if the scenario is rejected."""
-    laid_out = dataset.laid_out
+    laid_out = dataset.lay_out_dataset
 
     def stop(sim, view, policy, config, *rest):
         data, rows = laid_out(sim, view, policy, config, *rest)
-        disks = dataset.preloaded_disks(policy, view, rows, dataset.group_lengths(data.lengths, config.scheme))
+        disks = dataset.choose_disks(policy, view, rows, dataset.group_lengths(data.lengths, config.scheme))
         raise PlacedError(policy.rule, config.dataset.bytes, rows.tolist(), disks is None or disks.tolist())
 
     try:
@@ -82,7 +82,7 @@ def describe_start(settings, model, monkeypatch):
             layout = BatchedRuns(loaded).layout
             return layout.policy.rule, layout.data_bytes, layout.disks.tolist()
         with monkeypatch.context() as patch:
-            patch.setattr(dataset, "laid_out", stop)
+            patch.setattr(dataset, "lay_out_dataset", stop)
             with pytest.raises(PlacedError) as placed:
                 build(loaded)
     except ScenarioError:

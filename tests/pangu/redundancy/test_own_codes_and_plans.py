@@ -172,11 +172,11 @@ def test_clay_reads_k_whole_pieces_while_two_are_missing(run):
 def test_what_a_code_survives_is_derived_from_its_reads():
     own, built_in, masks = Azure(6, 4), redundancy_from("lrc-6-2-2"), np.arange(1 << 10)
     assert own.margins(masks).tolist() == built_in.margins(masks).tolist()
-    assert own.lost_counts(masks).tolist() == built_in.lost_counts(masks).tolist()
+    assert own.count_lost(masks).tolist() == built_in.count_lost(masks).tolist()
     for losses in range(1, 11):
-        assert (own.fatal_sets(losses), own.losing_sets(losses)) == (
-            built_in.fatal_sets(losses),
-            built_in.losing_sets(losses),
+        assert (own.count_fatal_sets(losses), own.count_losing_sets(losses)) == (
+            built_in.count_fatal_sets(losses),
+            built_in.count_losing_sets(losses),
         )
 
 

@@ -222,13 +222,13 @@ def test_records_are_read_back_from_parities_and_from_rebuilt_pieces():
     harness.settle(1)
     for hit in (harness.chunks("/a")[:2], harness.chunks("/a")[2:]):
         destroy(harness, hit)
-        assert harness.cell.truth.acknowledged_files().lost_bytes == 0
+        assert harness.cell.truth.count_acknowledged_files().lost_bytes == 0
         (records,) = harness.do(harness.client(name=f"reader{hit[0]}").read_records("/a", MIB // 4))
         assert [record.value for record in records] == values[1:]
         harness.settle(10)
     assert len(harness.table("pangu.degraded_read")) == 4
     destroy(harness, harness.chunks("/a")[:3])
-    assert harness.cell.truth.acknowledged_files().lost_bytes == 1
+    assert harness.cell.truth.count_acknowledged_files().lost_bytes == 1
 
 
 def test_a_stripe_keeps_deleted_chunks_until_no_file_needs_it():

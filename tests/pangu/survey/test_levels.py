@@ -23,7 +23,7 @@ from feitian_sim.pangu.survey import bursts
 from feitian_sim.pangu.survey.domain_losses import domain_losses
 from feitian_sim.pangu.survey.hierarchy import Hierarchy
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.measures import moved_ratio
+from feitian_sim.pangu.survey.measures import compute_moved_ratio
 from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
@@ -96,13 +96,13 @@ def test_the_fewest_losses_that_leave_no_legal_place(limits: dict[str, int]) -> 
         sets = (lost for count in range(1, 11) for lost in combinations(range(domain.max() + 1), count))
         places = [set(domain[disks].tolist()) for disks in legal]
         fewest = next(len(lost) for lost in sets if not any(place.isdisjoint(lost) for place in places))
-        count, lost = Hierarchy(domains, name).blocking_losses(limits, 4, 10)[0]
+        count, lost = Hierarchy(domains, name).find_blocking_losses(limits, 4, 10)[0]
         assert count == fewest
         assert all(lost[disks].any() for disks in legal)
 
 
 def test_pieces_that_share_a_server_move_one_by_one() -> None:
-    assert moved_ratio(np.array([[0, 0, 1, 1]]), np.array([[0, 1, 1, 2]])) == 1 / 4
+    assert compute_moved_ratio(np.array([[0, 0, 1, 1]]), np.array([[0, 1, 1, 2]])) == 1 / 4
 
 
 def _load(cluster: str, pangu: str) -> Loaded:

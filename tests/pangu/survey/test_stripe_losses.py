@@ -17,7 +17,7 @@ from feitian_sim.pangu.redundancy import mask_of
 from feitian_sim.pangu.survey.domain_losses import domain_risk
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
-from feitian_sim.pangu.survey.survey import made_layout
+from feitian_sim.pangu.survey.survey import make_layout
 from feitian_sim.scenario import load
 
 
@@ -29,7 +29,7 @@ def _layout(code: str, placement: str | dict[str, object], racks: int, per_rack:
     view.alive[:] = True
     config = PanguConfig.model_validate({"redundancy": code, "dataset": {"bytes": f"{64 * chunks}MiB"}})
     policy = with_spread(placement_from(placement), config, view, config.scheme)
-    return made_layout(Simulation(seed=3), view, policy, config)[0]
+    return make_layout(Simulation(seed=3), view, policy, config)[0]
 
 
 def _lost_chunks(layout: Layout, failed: set[int]) -> int:

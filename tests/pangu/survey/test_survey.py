@@ -21,8 +21,8 @@ from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
     Movement,
     apart_ratio,
+    compute_moved_ratio,
     growth_optimum,
-    moved_ratio,
     spare_domains,
     spread_over,
     usd_per_year,
@@ -123,11 +123,11 @@ def test_both_ways_to_look_for_lost_sets_agree():
     from feitian_sim.pangu.survey import bursts
 
     made = layout("random", [4] * 30, 40_000)
-    drawn = bursts._bursts(made, 12, stream(), made.sets[:128])
+    drawn = bursts._draw_bursts(made, 12, stream(), made.sets[:128])
     slow = [sum(set(row) <= set(burst) for row in made.sets.tolist()) for burst in drawn[:16].tolist()]
-    by_sets = np.concatenate([bursts._passed(made, drawn[:64]), bursts._passed(made, drawn[64:])])
+    by_sets = np.concatenate([bursts._count_by_scan(made, drawn[:64]), bursts._count_by_scan(made, drawn[64:])])
     assert by_sets[:16].tolist() == slow
-    assert by_sets.tolist() == [bursts._found(made, burst) for burst in drawn]
+    assert by_sets.tolist() == [bursts._count_by_lookup(made, burst) for burst in drawn]
     assert by_sets.min() >= 1
 
 
@@ -176,8 +176,8 @@ def test_balance_of_one_random_choice():
 
 def test_movement_of_a_strawman_and_the_optimum():
     keys = np.arange(100_000)[:, np.newaxis]
-    assert moved_ratio(keys % 100, keys % 101) == pytest.approx(0.99009901, abs=1e-3)
-    assert moved_ratio(keys % 100, keys % 100) == 0
+    assert compute_moved_ratio(keys % 100, keys % 101) == pytest.approx(0.99009901, abs=1e-3)
+    assert compute_moved_ratio(keys % 100, keys % 100) == 0
     assert growth_optimum(900, 100) == 0.1
 
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from feitian_sim.fuxi.job.metrics import busy_span_s
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.pangu.batched.loads.request_hardware import demands
+from feitian_sim.pangu.batched.loads.request_hardware import list_demands
 from feitian_sim.pangu.lint.rules import chunk_count
 from feitian_sim.scenario.lint.batched_limits import left_out, simulated_loads
 from feitian_sim.scenario.model import Scenario
@@ -102,7 +102,7 @@ def _windows(scenario: Scenario) -> tuple[Settings, Settings] | None:
     # Windows serve long runs: about a third of the requests of a run that is 20 times as long are simulated.
     start_ns = min(load.start for load in scenario.load)
     duration_ns = start_ns + 20 * (scenario.duration - start_ns)
-    rates = demands(simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster))
+    rates = list_demands(simulated_loads(scenario), pangu_of(scenario), DataCenter(Simulation(0), scenario.cluster))
     requests = sum(demand.rate for demand in rates) * (duration_ns - start_ns) / 1e9
     longer = (*BATCHED, f"duration={duration_ns}ns", f"sample_every={duration_ns // 20}ns")
     return (*longer, f"pangu.request_budget={10**9}"), (*longer, f"pangu.request_budget={max(1000, int(requests / 3))}")

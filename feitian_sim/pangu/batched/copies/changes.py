@@ -26,7 +26,7 @@ from feitian_sim.pangu.batched.copies.transfers import (
     start_transfer,
     stop_transfer,
 )
-from feitian_sim.pangu.batched.table.pieces import group_width, missing_mask, set_place
+from feitian_sim.pangu.batched.table.pieces import group_width, mask_missing, set_place
 from feitian_sim.pangu.batched.table.state import DEAD, PARKED, READABLE, SILENT, Table
 from feitian_sim.pangu.record import Rows
 from feitian_sim.pangu.recovery import repair_limits as limits
@@ -182,7 +182,7 @@ def _is_broken(table: Table, copies: Copies, copy: Copy) -> bool:
     """Return whether a copy has lost a source or its target."""
     if table.disk_states[copy.target_disk] != READABLE or copies.room_bytes[copy.target_disk] <= 0:
         return True
-    return missing_mask(table, copy.group, SILENT) & copy.source_mask != 0
+    return mask_missing(table, copy.group, SILENT) & copy.source_mask != 0
 
 
 def _add_moved_bytes(copies: Copies, copy: Copy, totals: Lane) -> None:

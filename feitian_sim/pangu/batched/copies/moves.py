@@ -28,7 +28,7 @@ from feitian_sim.pangu.config.throttle import Throttle
 from feitian_sim.pangu.facts.moves import DrainBlocked, DrainStarted, Misplaced, ServerDrained
 from feitian_sim.pangu.master.membership import Action, Roster
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.mixing import mixed
+from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.placement.policy import NO_ROOM, PlacementPolicy, obeying
 from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
@@ -61,7 +61,7 @@ class _Lane:
         self._waiting = moves
         self._scheduler.lanes[self._lane].wants_more = len(moves) > 0
 
-    def _next(self) -> tuple[Ints, Ints, Ints]:
+    def _dequeue_batch(self) -> tuple[Ints, Ints, Ints]:
         """Dequeue a batch of moves; return the valid ones, their other servers and their ``table_loops.describe`` rows.
 
         A move is valid if its chunk or stripe is intact, has no pending copy, and is still on the source server.
@@ -69,7 +69,7 @@ class _Lane:
         moves = self._waiting[:BATCH]
         self._wait(self._waiting[BATCH:])
         moves = moves[np.sort(np.unique(moves[:, 0], return_index=True)[1])]
-        holders, found = self._scheduler.described(moves[:, 0].astype(np.int32), moves[:, 1].copy())
+        holders, found = self._scheduler.describe_rows(moves[:, 0].astype(np.int32), moves[:, 1].copy())
         is_idle = self._table.arrays.states[moves[:, 0]] & PLACE_BITS == IDLE
         may = is_idle & (found[:, 0] == self._table.scheme.width - 1) & (found[:, 2] >= 0)
         return moves[may], holders[may, :-1], found[may]
@@ -77,7 +77,7 @@ class _Lane:
     def _start(self, groups: Ints, targets: Ints, pieces: Ints) -> None:
         numbers = groups.astype(np.int32)
         table_loops.shift(self._table.arrays, numbers, IDLE, PLANNED)
-        ticket = self._scheduler.ticket()
+        ticket = self._scheduler.issue_ticket()
         self._table.arrays.tickets[numbers] = ticket
         self._scheduler.plan(self._lane, numbers, targets, pieces)
 
@@ -132,13 +132,13 @@ class Drains(_Lane):
                 machine.switch_on()
             elif not roster.is_out(server):
                 if server not in roster.leaving():
-                    sim.emit(DrainStarted(machine.name, action, self._table.held_by(server)))
+                    sim.emit(DrainStarted(machine.name, action, self._table.count_pieces_on(server)))
                 roster.set(server, "draining" if action == "drain" else "decommissioning", sim.now)
         self._scheduler.accepting[:] = roster.accepting(len(self._machines))
         self._pause_ns = self._config.retry_after
         self._start_round()
 
-    def _next_round(self) -> None:
+    def _start_next_round(self) -> None:
         self._scheduler.interrupt()
         self._start_round()
         self._scheduler.resume(has_gained=True)
@@ -155,7 +155,7 @@ class Drains(_Lane):
             moves[:, 0] = np.concatenate(held)
             moves[:, 1] = np.repeat(servers, list(map(len, held)))
             # A group moves one piece in a pass. A hash picks it, so that each pass loads the servers equally.
-            shuffled = np.argsort(mixed(moves[:, 0], moves[:, 1]), kind="stable")
+            shuffled = np.argsort(hash_pairs(moves[:, 0], moves[:, 1]), kind="stable")
             moves = moves[np.sort(shuffled[np.unique(moves[shuffled, 0], return_index=True)[1]])]
             # Each drain starts one move before any starts a second.
             turns = np.concatenate([np.arange(np.count_nonzero(moves[:, 1] == server)) for server in servers])
@@ -203,7 +203,7 @@ class Drains(_Lane):
         """After a drain pass, finish the drains of empty servers and schedule another pass for the others."""
         if not self.roster.leaving() or not self.is_idle or (self._round is not None and self._round.active):
             return
-        held = self._table.by_server(self._table.arrays.held)
+        held = self._table.sum_by_server(self._table.arrays.held)
         time_ns = self._scheduler.clock_ns
         for server in self.roster.leaving():
             is_for_good = self.roster.mode(server) == "decommissioning"
@@ -223,14 +223,14 @@ class Drains(_Lane):
                     self._report_blocked(server, int(held[server]), NO_ROOM)
             self._pause_ns = min(2 * self._pause_ns, DAY) if is_blocked else self._config.retry_after
             self._round = self._sim.timer(
-                time_ns + (self._pause_ns if is_blocked else 0) - self._sim.now, self._next_round
+                time_ns + (self._pause_ns if is_blocked else 0) - self._sim.now, self._start_next_round
             )
 
     def _switch_off(self, server: int) -> None:
         if self.roster.mode(server) == "retired":
             self._machines[server].switch_off("decommissioned")
 
-    def unfinished(self) -> Iterator[Unfinished]:
+    def list_unfinished(self) -> Iterator[Unfinished]:
         """The drains that have not ended."""
         for server in self.roster.leaving():
             yield Unfinished(ServerDrained.kind, self.roster.mode(server), "", self.roster.since_ns(server), 1)
@@ -308,7 +308,7 @@ class Balancing(_Lane):
         """Emit the state of the rebalancer at the end of the run."""
         if self._planner.is_active:
             lane = self._scheduler.lanes[BALANCE]
-            self._sim.emit(self._planner.conclude(self._situation(), lane.active + lane.open_steps))
+            self._sim.emit(self._planner.conclude(self._describe_situation(), lane.active + lane.open_steps))
 
     def _count_waiting(self) -> int:
         return len(self._waiting) + self._scheduler.lanes[BALANCE].end - self._scheduler.lanes[BALANCE].next
@@ -345,7 +345,7 @@ class Balancing(_Lane):
     def _plan(self) -> None:
         scheduler = self._scheduler
         scheduler.interrupt()
-        moves, planned = self._planner.plan(self._situation(), scheduler.lanes[BALANCE].active)
+        moves, planned = self._planner.plan(self._describe_situation(), scheduler.lanes[BALANCE].active)
         self._sim.emit(planned)
         if moves or scheduler.running_count:
             self.wake()
@@ -371,7 +371,7 @@ class Balancing(_Lane):
             fits &= after <= before
         self._start(moves[fits, 0], targets[fits], found[fits, 2])
 
-    def _situation(self) -> Situation:
+    def _describe_situation(self) -> Situation:
         table = self._table.arrays
         self._scheduler.refresh_view()
         if len(self._lengths) < len(self._table):
@@ -450,10 +450,10 @@ class Respreading(_Lane):
 
     def wake(self) -> None:
         """Look for better places again if a server has more room than in the last pass."""
-        self._is_due |= self.misplaced > 0 and bool((self._room() > self._last_room).any())
+        self._is_due |= self.misplaced > 0 and bool((self._count_free_slots() > self._last_room).any())
         self._schedule()
 
-    def _room(self) -> Ints:
+    def _count_free_slots(self) -> Ints:
         self._scheduler.refresh_view()
         return self._rule.slots(self._view, 1)
 
@@ -480,7 +480,7 @@ class Respreading(_Lane):
             self._timer = self._sim.timer(delay_ns, self._start_round)
 
     def _evaluate(self, groups: Numbers) -> None:
-        holders, found = self._scheduler.described(groups, np.full(len(groups), -2))
+        holders, found = self._scheduler.describe_rows(groups, np.full(len(groups), -2))
         counts = found[:, 0]
         breaks = np.zeros(len(groups), dtype=np.bool_)
         for count in np.flatnonzero(np.bincount(counts[counts > 1])).tolist():
@@ -491,7 +491,7 @@ class Respreading(_Lane):
 
     def _start_round(self) -> None:
         self._scheduler.interrupt()
-        self._is_due, self._last_room = False, self._room()
+        self._is_due, self._last_room = False, self._count_free_slots()
         groups = np.flatnonzero(self._is_misplaced)
         self._wait(np.column_stack([groups, np.full((len(groups), 2), -1)]))
         self._scheduler.resume()

@@ -19,13 +19,13 @@ from feitian_sim.pangu.batched.copies.state import (
 from feitian_sim.pangu.batched.table.pieces import (
     count_bits,
     data_count,
-    fixed_sources,
     group_width,
     has_local_groups,
     holds_piece,
     is_local,
     loss_margin,
-    missing_mask,
+    mask_fixed_sources,
+    mask_missing,
 )
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, READABLE, Table
 from feitian_sim.pangu.recovery.backfill import Step
@@ -180,7 +180,7 @@ def choose_sources(
     if lane == BALANCE or (lane != REPAIR and data_count(table) > 1):
         return SOURCES_UNREADABLE if unreadable_mask >> piece & 1 else free_mask & (1 << piece)
     if has_local_groups(table):
-        source_mask = fixed_sources(table, piece, unreadable_mask)
+        source_mask = mask_fixed_sources(table, piece, unreadable_mask)
         if not source_mask:
             return SOURCES_UNREADABLE
         return SOURCES_BUSY if source_mask & ~free_mask else source_mask
@@ -197,7 +197,7 @@ def choose_step_sources(table: Table, step: Step) -> int:
         return 1 << step.primary_piece
     if step.lane != REPAIR:
         return 1 << step.piece
-    return fixed_sources(table, step.piece, missing_mask(table, step.row, DEAD))
+    return mask_fixed_sources(table, step.piece, mask_missing(table, step.row, DEAD))
 
 
 def find_gatherer(table: Table, step: Step, source_mask: int) -> int:

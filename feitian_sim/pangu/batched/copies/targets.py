@@ -31,10 +31,10 @@ from feitian_sim.pangu.placement.policy import (
     PlacementImpossible,
     PlacementPolicy,
     Sampling,
-    chosen,
     find_repair_choice,
     is_vectorised,
     obeying,
+    place_checked,
     possible_targets,
 )
 from feitian_sim.pangu.placement.spread import SpreadRule
@@ -70,7 +70,7 @@ class Targets:
         self._reported_disks[server] = self._view.disks[server]
 
     @contextmanager
-    def considering(self, *, silent: bool) -> Iterator[None]:
+    def assume_alive(self, *, silent: bool) -> Iterator[None]:
         """Let the view show the ``silent`` servers meanwhile as the master knows them: alive, and with their disks."""
         view = self._view
         servers = np.flatnonzero(self.silent & silent)
@@ -114,7 +114,9 @@ class Targets:
         for row in rows.tolist():
             with suppress(PlacementImpossible):
                 existing = holders[row].tolist()
-                (targets[row],) = chosen(policy, view, 1, self._stream, existing=existing, size_bytes=int(sizes[row]))
+                (targets[row],) = place_checked(
+                    policy, view, 1, self._stream, existing=existing, size_bytes=int(sizes[row])
+                )
         return targets
 
     def publish(self, copies: Copies, reserved_bytes: Ints) -> None:
@@ -142,7 +144,7 @@ class Targets:
         if choice.positions is not None:
             servers["position"] = choice.positions
             rule.ring_length = int(choice.positions.max()) + 1
-        with self.considering(silent=True):
+        with self.assume_alive(silent=True):
             servers["is_open"] = view.alive & view.accepting & (view.capacity_bytes > 0)
             servers["is_silent"] = self.silent
             servers["capacity_bytes"] = view.capacity_bytes
@@ -158,7 +160,7 @@ class Targets:
         has_slot = (copies.incoming[lane] < copies.server_slots[lane]) | copies.lanes["senders_only"][lane]
         if lane != REPAIR:
             has_slot &= view.clones_in + view.clones_out == 0
-        with self.considering(silent=search.is_first_repair):
+        with self.assume_alive(silent=search.is_first_repair):
             if policy.rule is None:
                 allowed = view.usable(holders, search.size_bytes)
             else:

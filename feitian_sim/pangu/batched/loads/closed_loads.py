@@ -47,7 +47,7 @@ class ClosedLoad(RequestSource):
         steps = range(1, _RAMP_SEGMENTS + 1) if self.config.ramp else ()
         return [self.config.start + self.config.ramp * step // _RAMP_SEGMENTS for step in steps]
 
-    def expected(self, from_ns: int, until_ns: int) -> float:
+    def estimate_requests(self, from_ns: int, until_ns: int) -> float:
         """Return the mean number of requests between two times, whatever the load's start, stop and limit."""
         return (self.rate or self.peak_rate) * max(0, until_ns - from_ns) / SECOND
 

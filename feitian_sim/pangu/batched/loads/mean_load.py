@@ -34,7 +34,7 @@ BUSY_NS, QUEUE_NS, ACCESSES, SMALL_ACCESSES, OPPOSITE_NS = WORK_ROWS = range(5)
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """The mean work of a load's requests (:func:`.request_loads.disk_work`), and their rate per second."""
+    """The mean work of a load's requests (:func:`.request_loads.estimate_disk_work`), and their rate per second."""
 
     rate: float
     accesses: float

@@ -37,7 +37,7 @@ from feitian_sim.pangu.batched.loads.mean_load import (
     MeanLoad,
 )
 from feitian_sim.pangu.batched.loads.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
-from feitian_sim.pangu.batched.loads.request_loads import count_stripe_chunks, disk_work
+from feitian_sim.pangu.batched.loads.request_loads import count_stripe_chunks, estimate_disk_work
 from feitian_sim.pangu.batched.requests.copy_list import list_copies
 from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
@@ -54,13 +54,13 @@ from feitian_sim.pangu.reads.cache_model import SteadyCaches
 _NEGLIGIBLE = 0.01
 
 
-def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter) -> list[Demand]:
+def list_demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter) -> list[Demand]:
     """Return the demand of each of these loads. The rate of a closed one is an estimate."""
     result = []
     for load in loads.values():
         source = loads.get(getattr(load, "over", ""), config.dataset)
         file_size = getattr(source, "file_size", None)
-        accesses, small, size_bytes = disk_work(load, file_size, config, datacenter.network.disk_piece_bytes)
+        accesses, small, size_bytes = estimate_disk_work(load, file_size, config, datacenter.network.disk_piece_bytes)
         is_read = load.kind == "read"
         # Every other access of a write is a sync.
         syncs = 0.0 if is_read else accesses / 2
@@ -455,7 +455,7 @@ class RequestHardware:
         clients = self.traffic.machines[len(self._datacenter.machines) :]
         return sum(self._bytes[np.r_[clients["nic_up"], clients["nic_down"]]].tolist())
 
-    def carried_bytes(self) -> dict[str, int]:
+    def sum_carried_bytes(self) -> dict[str, int]:
         """Return the bytes that requests have moved so far, by class of link."""
         found = {name: sum(self._bytes[links].tolist()) for name, links in self._classes.items() if len(links)}
         return {READ_LINK: int(self._disk_bytes[0]), WRITE_LINK: int(self._disk_bytes[1]), **found}

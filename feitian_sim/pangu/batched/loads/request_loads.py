@@ -130,7 +130,7 @@ class RequestSource:
     def _stream(self, purpose: str) -> Stream:
         return self._sim.stream(f"load.{self.name}", "arrivals", purpose)
 
-    def expected(self, from_ns: int, until_ns: int) -> float:
+    def estimate_requests(self, from_ns: int, until_ns: int) -> float:
         """Return the mean number of arrivals between two times, whatever the load's start, stop and limit."""
         return self.rate * max(0, until_ns - from_ns) / SECOND
 
@@ -222,9 +222,9 @@ class OpenLoad(RequestSource):
     def enter(self, from_ns: int, until_ns: int) -> None:
         """Set the rate for a segment of the run."""
         if self.curve is not None:
-            self.rate = self.expected(from_ns, until_ns) * SECOND / (until_ns - from_ns)
+            self.rate = self.estimate_requests(from_ns, until_ns) * SECOND / (until_ns - from_ns)
 
-    def expected(self, from_ns: int, until_ns: int) -> float:
+    def estimate_requests(self, from_ns: int, until_ns: int) -> float:
         """Return the mean number of arrivals between two times, whatever the load's start, stop and limit."""
         span_ns = until_ns - from_ns if self.curve is None else self.curve.area_ns(from_ns, until_ns)
         return self._base_rate * max(0, span_ns) / SECOND
@@ -241,13 +241,13 @@ class OpenLoad(RequestSource):
             return 0
         return int(self._times_ns[0]) - self._elapsed_ns
 
-    def _times(self, span_ns: int) -> Ints:
+    def _draw_times(self, span_ns: int) -> Ints:
         if self.curve is None:
-            return self._base_times(span_ns)
+            return self._draw_base_times(span_ns)
         base_ns = round(span_ns * self.rate / self._base_rate)
-        return np.minimum((self._base_times(base_ns) * (span_ns / max(1, base_ns))).astype(np.int64), span_ns - 1)
+        return np.minimum((self._draw_base_times(base_ns) * (span_ns / max(1, base_ns))).astype(np.int64), span_ns - 1)
 
-    def _base_times(self, span_ns: int) -> Ints:
+    def _draw_base_times(self, span_ns: int) -> Ints:
         mean_ns = SECOND / self._base_rate
         until_ns = self._elapsed_ns + span_ns
         while self._last_ns < until_ns:
@@ -267,9 +267,9 @@ class OpenLoad(RequestSource):
         self._elapsed_ns = until_ns
         return times_ns[: self.left]
 
-    def arrivals(self, number: int, clock_ns: int, real_ns: int, span_ns: int) -> Rows[state.Arrival]:
+    def draw_arrivals(self, number: int, clock_ns: int, real_ns: int, span_ns: int) -> Rows[state.Arrival]:
         """Return the arrivals of the next ``span_ns`` as rows for ``loop.advance``, as load ``number``."""
-        times_ns = self._times(span_ns)
+        times_ns = self._draw_times(span_ns)
         count = len(times_ns)
         rows = self._draw(number, real_ns + times_ns) if count else state.Arrival.allocate(0)
         if len(rows):
@@ -285,7 +285,7 @@ class OpenLoad(RequestSource):
         self.left -= self._store_skipped(from_ns, gap_ns, self.left)
 
 
-def disk_work(
+def estimate_disk_work(
     config: ReadLoad | WriteLoad, file_size: SizeDistribution | None, pangu: PanguConfig, quantum: int
 ) -> tuple[float, float, float]:
     """Return the mean disk work of a request: accesses that need positioning, small ones of these, and bytes.

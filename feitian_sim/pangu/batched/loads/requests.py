@@ -43,8 +43,8 @@ from feitian_sim.pangu.batched.loads.mean_load import Demand
 from feitian_sim.pangu.batched.loads.request_hardware import (
     RequestHardware,
     create_caches,
-    demands,
     find_queued,
+    list_demands,
     subtract_cache_hits,
 )
 from feitian_sim.pangu.batched.loads.request_loads import BLOCK, Files, OpenLoad
@@ -138,7 +138,7 @@ class Requests:
             files["dataset"].add(sizes, first_chunks(sizes, config.chunk_size, config.stripe_chunks)[:-1])
         clients = range(len(datacenter.machines), len(datacenter.machines) + len(datacenter.client_machines))
         caches = create_caches(loads.values(), config, layout)
-        self._demands = demands(loads, config, datacenter)
+        self._demands = list_demands(loads, config, datacenter)
         self._loads: list[OpenLoad | ClosedLoad] = []
         for number, (name, keys) in enumerate(loads.items()):
             is_lasting = isinstance(keys, WriteLoad) and (name in steady_writers or not keys.deletes)
@@ -289,14 +289,18 @@ class Requests:
         for number, load in enumerate(self._loads):
             if load.expiry is None:
                 continue
-            incoming = min(load.left, int(load.rate * gap_ns / SECOND)) if gap_ns and number in self._active() else 0
+            incoming = (
+                min(load.left, int(load.rate * gap_ns / SECOND)) if gap_ns and number in self._list_active_loads() else 0
+            )
             is_steady = load.name in self._steady_writers
             if count := load.expiry.expire(real_ns, incoming):
                 traffic.loads[number].deletes = not is_steady
                 if load.files is not None:
                     load.files.drop_oldest(count)
             in_use = [traffic.requests["chunk"][traffic.requests["load"] >= 0]]
-            in_use += [self._list_supplied(other)["chunk"] for other in self._closed if other in self._active()]
+            in_use += [
+                self._list_supplied(other)["chunk"] for other in self._closed if other in self._list_active_loads()
+            ]
             chunks_in_use = np.sort(np.concatenate(in_use))
             groups = load.expiry.take_groups(chunks_in_use, data_count).astype(np.int32)
             if is_steady and len(groups):
@@ -307,7 +311,7 @@ class Requests:
 
     def _consider_windows(self) -> None:
         """Change to windows if the budget does not cover the rest of the run."""
-        if self._is_windowed or self._expected(self._done_ns) <= self._budget:
+        if self._is_windowed or self._estimate_budget(self._done_ns) <= self._budget:
             return
         self._is_windowed = True
         self.utilization.is_sampled = True
@@ -317,24 +321,29 @@ class Requests:
                 if 0 < self._done_ns < load.stop_ns < self._duration_ns:
                     self._sim.call_at(load.stop_ns, self._change_loads)
 
-    def _active(self) -> list[int]:
+    def _list_active_loads(self) -> list[int]:
         """The loads that run in the present segment."""
         return [
             n for n, load in enumerate(self._loads) if load.config.start <= self._done_ns < load.stop_ns and load.left
         ]
 
-    def _expected(self, from_ns: int) -> float:
+    def _estimate_budget(self, from_ns: int) -> float:
         """The budget that it would take to simulate all requests from ``from_ns`` on."""
         return portable_math.plain_sum(
-            cost * min(load.left, load.expected(max(from_ns, load.config.start), min(load.stop_ns, self._duration_ns)))
+            cost
+            * min(
+                load.left, load.estimate_requests(max(from_ns, load.config.start), min(load.stop_ns, self._duration_ns))
+            )
             for load, cost in zip(self._loads, self._costs, strict=True)
         )
 
-    def _share(self) -> float:
+    def _compute_covered_ratio(self) -> float:
         """The share of the remaining time that the remaining budget covers."""
-        if not self._is_windowed or not self._active():
+        if not self._is_windowed or not self._list_active_loads():
             return 1.0
-        even_share = max(self._budget, self._config.request_budget / 1000) / max(1.0, self._expected(self._done_ns))
+        even_share = max(self._budget, self._config.request_budget / 1000) / max(
+            1.0, self._estimate_budget(self._done_ns)
+        )
         return min(1.0, max(even_share, self._repair_share))
 
     def _plan_repair_share(self) -> None:
@@ -351,20 +360,20 @@ class Requests:
             self._repairs_budget -= self._repair_budget
         # The last copies may take far longer than the present speed suggests.
         end_ns = self._sim.now + int(min(max(left_ns, self._sim.now - self._repair_started_ns), self._duration_ns))
-        expected = self._expected(self._sim.now) - self._expected(end_ns)
+        expected = self._estimate_budget(self._sim.now) - self._estimate_budget(end_ns)
         self._repair_share = min(1.0, max(1.0, self._repair_budget) / max(1.0, expected))
 
     def _catch_up(self) -> None:
         """End the present segment now."""
         span_ns = self._sim.now - self._done_ns
-        active = self._active()
+        active = self._list_active_loads()
         if not span_ns:
             return
         window_ns = span_ns
         for number in active:
             if number in self._open:
                 self._open[number].enter(self._done_ns, self._sim.now)
-        share = self._share()
+        share = self._compute_covered_ratio()
         whole = portable_math.plain_sum(self._costs[n] * self._loads[n].rate for n in active) * span_ns / SECOND
         is_settling = share < 1.0 and whole <= self._settling_budget and self._has_transient(active)
         if share < 1.0 and whole and not is_settling:
@@ -443,7 +452,7 @@ class Requests:
             real_ns = from_ns + int(progress.skipped_ns)
             self._delete_files(real_ns)
             until_ns = min(from_ns + step_ns, end_ns)
-            parts = [self._open[number].arrivals(number, from_ns, real_ns, until_ns - from_ns) for number in opened]
+            parts = [self._open[number].draw_arrivals(number, from_ns, real_ns, until_ns - from_ns) for number in opened]
             cost += portable_math.plain_sum(self._costs[n] * len(part) for n, part in zip(opened, parts, strict=True))
             rows = parts[0] if len(parts) == 1 else state.Arrival.join(parts)
             if len(parts) > 1:
@@ -462,7 +471,7 @@ class Requests:
                     self._closed[starved].supply(hardware.traffic, until_ns, ahead_ns)
         for number in closed:
             # Later windows must not starve because the rate has jumped, as it does when timeouts expire.
-            max_charged = _MAX_OVERRUN * (1 + self._closed[number].expected(0, span_ns))
+            max_charged = _MAX_OVERRUN * (1 + self._closed[number].estimate_requests(0, span_ns))
             started = self._closed[number].end_window(hardware.traffic, span_ns)
             cost += self._costs[number] * min(started, max_charged)
             count += started
@@ -499,7 +508,7 @@ class Requests:
 
     def _expect_loads(self, senders: Numbers | None = None) -> None:
         active: dict[int, Demand] = {}
-        for number in self._active():
+        for number in self._list_active_loads():
             demand = self._demands[number]
             load = self._loads[number]
             if isinstance(load, ClosedLoad):
@@ -542,10 +551,10 @@ class Requests:
         A window keeps the copies on their disks and NICs. Real copies move on when they end, so a window may last as long
         as one copy. A longer window would let too long queues build up behind the copies.
         """
-        share = self._share()
+        share = self._compute_covered_ratio()
         if share == 1.0:
             return 0
-        cost_per_s = portable_math.plain_sum(self._costs[n] * self._loads[n].rate for n in self._active())
+        cost_per_s = portable_math.plain_sum(self._costs[n] * self._loads[n].rate for n in self._list_active_loads())
         window_ns = min(_WINDOW_COST * SECOND / max(1.0, cost_per_s), self._cell.scheduler.estimate_copy_ns())
         # The less time is skipped, the closer the windows follow the real copies.
         window_ns = min(window_ns, self._copy_tick_ns() / share)
@@ -555,7 +564,7 @@ class Requests:
         """Return how long it is certain that no request is in flight, so that the running copies do not matter."""
         if self._closed or self._is_windowed or self.hardware.traffic.progress.timers:
             return 0
-        next_ns = min((self._open[number].find_next_arrival_ns() for number in self._active()), default=0)
+        next_ns = min((self._open[number].find_next_arrival_ns() for number in self._list_active_loads()), default=0)
         return self._done_ns + next_ns - self._sim.now
 
     def _is_light(self) -> bool:
@@ -577,7 +586,9 @@ class Requests:
         """Return the length of the segment after a change, which a closed load may run at its highest rate."""
         budget = _PROBE * self._config.request_budget
         probes_ns = [
-            self._closed[n].choose_probe_ns(budget / self._costs[n]) for n in self._active() if n in self._closed
+            self._closed[n].choose_probe_ns(budget / self._costs[n])
+            for n in self._list_active_loads()
+            if n in self._closed
         ]
         return min([_FIRST_SEGMENT_NS, *probes_ns])
 
@@ -587,11 +598,11 @@ class Requests:
         All clients try such a server again at about the same time, so timeouts come in bursts that last one timeout. A
         window must not stand for longer than that, as far as the budget allows.
         """
-        for number in self._active():
+        for number in self._list_active_loads():
             rate = self._loads[number].rate
             timeout_ns = int(find_timeouts_ns(self.hardware.traffic, number).max(initial=0))
             if number in self._open and rate and timeout_ns:
-                yield max(timeout_ns, int(_MIN_WINDOW_REQUESTS * SECOND / (rate * self._share())))
+                yield max(timeout_ns, int(_MIN_WINDOW_REQUESTS * SECOND / (rate * self._compute_covered_ratio())))
 
     def _note_copies(self) -> None:
         self.hardware.note_copies()
@@ -610,17 +621,17 @@ class Requests:
             self._tick.cancel()
         self._tick = None
         delays_ns = []
-        if not self._active() and not self.hardware.traffic.progress.timers:
+        if not self._list_active_loads() and not self.hardware.traffic.progress.timers:
             return
         self._plan_repair_share()
         # Without a reserve, more segments would only split the same requests.
         # A closed load needs short segments to measure its rate.
         if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent or self._closed or self._repair_share:
             delays_ns.append(max(self._choose_first_segment_ns(), (self._sim.now - self._changed_ns) // 3))
-        if self._cell.silent and self._share() < 1.0:
+        if self._cell.silent and self._compute_covered_ratio() < 1.0:
             delays_ns += self._list_silent_segments_ns()
         if copies_start or self._is_copying or self._noted_copies:
-            tick_ns = int(min(self._copy_tick_ns() / self._share(), self._duration_ns))
+            tick_ns = int(min(self._copy_tick_ns() / self._compute_covered_ratio(), self._duration_ns))
             delays_ns.append(max(tick_ns, self._find_long_segment_ns(), self._find_idle_ns(), self._find_sample_ns()))
         groups = self._cell.inactive_groups if self.hardware.traffic.progress.blocked_share else None
         if groups is not None and (out_ns := groups.find_next_out_ns(self._sim.now)) is not None:

@@ -55,7 +55,7 @@ class SkippedCalls:
                 return clients, rates / len(clients)
             # The master calls the primary of each new chunk, and then avoids it for all clients.
             return np.array([master]), rates / table.scheme.width
-        listed = table.by_server(table.arrays.held)
+        listed = table.sum_by_server(table.arrays.held)
         for server in self._cell.silent:
             listed[server] += sum(table.weigh(groups) for groups in self._cell.unreported.get(server, ()))
         shares = listed[traffic.silent] / max(1, int(listed.sum()))

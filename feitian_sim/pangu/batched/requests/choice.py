@@ -18,12 +18,12 @@ from feitian_sim.pangu.batched.requests.timers import caller_of, derive_draw
 from feitian_sim.pangu.batched.table.pieces import (
     count_bits,
     data_count,
-    fixed_sources,
     group_width,
     has_local_groups,
     is_blocked,
     loss_margin,
-    missing_mask,
+    mask_fixed_sources,
+    mask_missing,
     rank_piece,
 )
 from feitian_sim.pangu.batched.table.state import DEAD, SILENT, Table
@@ -45,7 +45,7 @@ def _find_former_server(table: Table, traffic: Traffic, request: Request, group:
         else:
             high = middle
     # The servers of the group go to its missing pieces in order.
-    missing = missing_mask(table, group, DEAD) | _unknown_piece(traffic, request, group)
+    missing = mask_missing(table, group, DEAD) | _mask_unknown_piece(traffic, request, group)
     low += count_bits(missing & (1 << piece) - 1)
     if low >= len(stale) or stale[low] // servers != group:
         return -1
@@ -54,10 +54,10 @@ def _find_former_server(table: Table, traffic: Traffic, request: Request, group:
 
 
 @inlined
-def listed_server(table: Table, traffic: Traffic, request: Request, group: int, piece: int) -> int:
+def get_listed_server(table: Table, traffic: Traffic, request: Request, group: int, piece: int) -> int:
     """Return the server that the master has named to a request for a piece, or -1. It may have died since."""
     disk = table.disks[group, piece]
-    if table.disk_states[disk] < DEAD and not _unknown_piece(traffic, request, group) >> piece & 1:
+    if table.disk_states[disk] < DEAD and not _mask_unknown_piece(traffic, request, group) >> piece & 1:
         return int(table.server_of[disk])
     return _find_former_server(table, traffic, request, group, piece)
 
@@ -104,7 +104,7 @@ def note_lookup(traffic: Traffic, request: Request) -> None:
 
 
 @inlined
-def _unknown_piece(traffic: Traffic, request: Request, group: int) -> int:
+def _mask_unknown_piece(traffic: Traffic, request: Request, group: int) -> int:
     """Return the mask of a piece that was repaired after the client located the file, or 0."""
     if request.located_ns >= traffic.progress.rebuilt_ns:
         return 0
@@ -136,7 +136,7 @@ def choose_nearest(table: Table, traffic: Traffic, request: Request, group: int,
     zone = traffic.machines[request.client].zone
     caller = caller_of(traffic, request)
     for piece in range(group_width(table)):
-        server = -1 if excluded >> piece & 1 else listed_server(table, traffic, request, group, piece)
+        server = -1 if excluded >> piece & 1 else get_listed_server(table, traffic, request, group, piece)
         if server >= 0:
             score = derive_draw(request.draw, piece) | int(traffic.machines[server].zone != zone) << 32
             if traffic.settings.via_primary:
@@ -155,13 +155,13 @@ def _choose_local_sources(table: Table, traffic: Traffic, request: Request, grou
     sources = 0
     caller = caller_of(traffic, request)
     for piece in range(group_width(table)):
-        server = listed_server(table, traffic, request, group, piece)
+        server = get_listed_server(table, traffic, request, group, piece)
         missing |= int(server < 0) << piece
         suspects |= int(server >= 0 and is_avoided(traffic, caller, server)) << piece
     for piece in range(data_count(table)):
         if decoded >> piece & 1:
-            preferred = fixed_sources(table, piece, missing | suspects & ~request.read_pieces)
-            needed = preferred or fixed_sources(table, piece, missing)
+            preferred = mask_fixed_sources(table, piece, missing | suspects & ~request.read_pieces)
+            needed = preferred or mask_fixed_sources(table, piece, missing)
             if not needed:
                 return 0
             sources |= needed
@@ -190,7 +190,7 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
     decoded = 0
     for piece in range(needed):
         if wanted >> piece & 1:
-            server = -1 if failed >> piece & 1 else listed_server(table, traffic, request, group, piece)
+            server = -1 if failed >> piece & 1 else get_listed_server(table, traffic, request, group, piece)
             missing |= int(server < 0) << piece
             decoded |= int(server < 0 or is_avoided(traffic, caller, server)) << piece
     if not decoded:
@@ -212,7 +212,7 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
 @inlined
 def choose_to_write(table: Table, request: Request, group: int) -> int:
     """Return the mask of the replicas or pieces that a write can reach; 0 if those are too few."""
-    missing = missing_mask(table, group, SILENT) | request.failed_pieces
+    missing = mask_missing(table, group, SILENT) | request.failed_pieces
     if loss_margin(table, missing) < 0 or is_blocked(table, missing):
         return 0
     return int((1 << group_width(table)) - 1 & ~missing)

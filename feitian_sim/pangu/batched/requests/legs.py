@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from feitian_sim.hardware.network.messages import PACKET_BYTES
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
-from feitian_sim.pangu.batched.requests.choice import find_location, listed_server
+from feitian_sim.pangu.batched.requests.choice import find_location, get_listed_server
 from feitian_sim.pangu.batched.requests.disks import queue_sync, queue_transfer, release
 from feitian_sim.pangu.batched.requests.links import (
     add_route,
-    allowed_rate,
     call_ns,
     count_bytes,
+    find_allowed_rate,
     first_hop,
     link_at,
     queue_message,
@@ -88,7 +88,7 @@ def start_leg(
     first_piece = count_bits((pieces & -pieces) - 1)
     now_ns = traffic.progress.now_ns
     leg.pieces = pieces
-    leg.server = listed_server(table, traffic, request, group, first_piece)
+    leg.server = get_listed_server(table, traffic, request, group, first_piece)
     leg.caller = caller
     leg.size_bytes = size_bytes
     leg.state = POSITIONING
@@ -286,5 +286,5 @@ def review_legs(table: Table, traffic: Traffic) -> None:
             if stopped >= 0 and traffic.machines[table.server_of[stopped]].is_cut_off:
                 leg.expires_ns = now_ns
                 schedule(traffic, leg.number, now_ns)
-            elif allowed_rate(traffic, leg) != leg.rate:
-                set_rate(traffic, leg, allowed_rate(traffic, leg))
+            elif find_allowed_rate(traffic, leg) != leg.rate:
+                set_rate(traffic, leg, find_allowed_rate(traffic, leg))

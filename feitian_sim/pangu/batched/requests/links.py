@@ -286,7 +286,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
 
 
 @inlined
-def allowed_rate(traffic: Traffic, leg: Leg) -> float:
+def find_allowed_rate(traffic: Traffic, leg: Leg) -> float:
     """Return the rate that the present shares of its links give a flow."""
     rate = leg.max_rate
     first = first_hop(traffic, leg)
@@ -360,7 +360,7 @@ def share_links(traffic: Traffic) -> None:
             while row >= 0:
                 leg = traffic.legs[traffic.hops[row].leg]
                 row = traffic.hops[row].following
-                leg.demand = allowed_rate(traffic, leg)
+                leg.demand = find_allowed_rate(traffic, leg)
             link.share = _compute_share(traffic, link)
             row = link.first_hop
             while row >= 0:
@@ -404,7 +404,7 @@ def start_flow(traffic: Traffic, leg: Leg) -> None:
     leg.left_bytes = leg.size_bytes
     leg.counted_bytes = 0
     leg.stalled_ns = 0
-    rate = allowed_rate(traffic, leg)
+    rate = find_allowed_rate(traffic, leg)
     for row in range(first, first + leg.hop_count if free_ns > now_ns and rate else first):
         # It stalls for small requests that are under way, as far as it needs their link.
         link = link_at(traffic, row)

@@ -18,7 +18,7 @@ from feitian_sim.pangu.batched.requests.choice import (
     choose_to_write,
     draw_silent_server,
     find_location,
-    listed_server,
+    get_listed_server,
     note_lookup,
     use_cache,
     waits_for_group,
@@ -182,7 +182,7 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
         if data_count(table) > 1:
             # A stripe has no primary.
             return False
-        peer = max(0, listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
+        peer = max(0, get_listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
     charge_lookup(traffic, peer)
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)

@@ -86,9 +86,11 @@ class LatentDamage:
         if self._scrub is not None:
             every_ns = self._scrub.every
             place_ns = int(self._sim.stream("pangu.scrub", server).at(group) * every_ns)
-            self._sim.call_later((place_ns - self._sim.now) % every_ns or every_ns, partial(self._pass, disk, group))
+            self._sim.call_later(
+                (place_ns - self._sim.now) % every_ns or every_ns, partial(self._on_scrub_pass, disk, group)
+            )
 
-    def _pass(self, disk: int, group: int) -> None:
+    def _on_scrub_pass(self, disk: int, group: int) -> None:
         is_it = (self._pieces == (disk, group)).all(axis=1)
         if not is_it.any():
             return
@@ -96,7 +98,7 @@ class LatentDamage:
             self._take(is_it)
             self._on_scrubbed(disk, group)
         elif self._scrub is not None:
-            self._sim.call_later(self._scrub.every, self._pass, disk, group)
+            self._sim.call_later(self._scrub.every, self._on_scrub_pass, disk, group)
 
     def take_on(self, disks: range) -> Numbers:
         """Stop tracking undetected corruption on these disks, and return the affected chunks or stripes."""

@@ -86,7 +86,7 @@ class GroupTable:
         """Create a table with nothing placed yet. ``lengths``: chunk lengths, [rows, k]; ``weight``: of every row."""
         groups = len(lengths)
         disks = int(first_disk[-1])
-        pages = _pages(groups * scheme.width, disks)
+        pages = _count_pages(groups * scheme.width, disks)
         is_local = isinstance(scheme, LocalReconstruction)
         local = scheme.local_groups if isinstance(scheme, LocalReconstruction) else ()
         first_global = scheme.data_count + (len(local) if is_local else 0)
@@ -99,7 +99,7 @@ class GroupTable:
         records = np.zeros(groups, dtype=np.dtype(fields, align=True))
         records["lengths"] = lengths
         table = Table(
-            **_columns(records),
+            **_split_columns(records),
             weights=np.full(groups if weight > 1 else 0, weight, dtype=np.int32),
             local=np.array([sum(mask for mask in local if mask >> piece & 1) for piece in range(scheme.width)], np.int64),
             placement_groups=np.zeros(0, dtype=np.int32),
@@ -132,7 +132,7 @@ class GroupTable:
         """An independent copy."""
         # As bytes: numpy copies records field by field.
         records = self._records[: len(self)].view(np.uint8).copy().view(self._records.dtype)
-        columns = _columns(records)
+        columns = _split_columns(records)
         others = {name: copy(array) for name, array in self.arrays._asdict().items() if name not in columns}
         duplicate = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records, self.shares_servers)
         duplicate._hit = list(self._hit)
@@ -153,9 +153,9 @@ class GroupTable:
         if end > MAX_GROUPS:
             raise ScenarioError(f"at most {MAX_GROUPS:,} chunks or stripes can be simulated: write fewer or larger files")
         if end > len(self._records):
-            self._records = _enlarged(self._records[:first], end + end // 4)
+            self._records = _enlarge(self._records[:first], end + end // 4)
         if 0 < len(self._weights) < end:
-            self._weights = _enlarged(self._weights[:first], end + end // 4)
+            self._weights = _enlarge(self._weights[:first], end + end // 4)
         self._weights[first:end] = 1
         new = self._records[first:end]
         new["lengths"] = lengths
@@ -164,14 +164,14 @@ class GroupTable:
         table = self.arrays
         free = self.counts.free_pages
         had = len(table.pages)
-        needed = max(_pages(end * width, disks), had - free + _pages(len(lengths) * width, disks))
+        needed = max(_count_pages(end * width, disks), had - free + _count_pages(len(lengths) * width, disks))
         if needed > had:
             pages = needed + needed // 4
-            free_pages = _enlarged(table.free_pages[:free], pages)
+            free_pages = _enlarge(table.free_pages[:free], pages)
             free_pages[free : free + pages - had] = np.arange(had, pages)[::-1]
             table.counts.free_pages += pages - had
             self.arrays = table._replace(
-                pages=_enlarged(table.pages, pages), next_page=_enlarged(table.next_page, pages), free_pages=free_pages
+                pages=_enlarge(table.pages, pages), next_page=_enlarge(table.next_page, pages), free_pages=free_pages
             )
 
     def split(self, group: int) -> int:
@@ -262,7 +262,7 @@ class GroupTable:
     def _resize(self, groups: int) -> None:
         self.arrays.by_gone[0] += groups - len(self)
         self.arrays.by_place[IDLE] += groups - len(self)
-        self.arrays = self.arrays._replace(weights=self._weights[:groups], **_columns(self._records[:groups]))
+        self.arrays = self.arrays._replace(weights=self._weights[:groups], **_split_columns(self._records[:groups]))
 
     def __len__(self) -> int:
         return len(self.arrays.disks)
@@ -281,7 +281,7 @@ class GroupTable:
         """The disks of a server."""
         return range(self.first_disk[server], self.first_disk[server + 1])
 
-    def by_server(self, by_disk: Ints) -> Ints:
+    def sum_by_server(self, by_disk: Ints) -> Ints:
         """Sum a per-disk column by server. ``by_disk`` must include the final sentinel row that means no disk."""
         # The sum for a server without disks is that of the next disk.
         sums: Ints = np.add.reduceat(by_disk, self.first_disk[:-1]) * self._has_disks
@@ -338,7 +338,7 @@ class GroupTable:
     def set_state(self, server: int, state: int) -> None:
         """Set the state of a server's disks."""
         states = self.arrays.disk_states[self.first_disk[server] : self.first_disk[server + 1]]
-        if self.counts.tracks_risk and self.held_by(server) and READABLE in (state, states[0]):
+        if self.counts.tracks_risk and self.count_pieces_on(server) and READABLE in (state, states[0]):
             groups = self.on_server(server)
             table_loops.tally_risks(self.arrays, groups, -1)
             states[:] = state
@@ -350,13 +350,13 @@ class GroupTable:
         else:
             self._down[server] = None
 
-    def held_by(self, server: int) -> int:
+    def count_pieces_on(self, server: int) -> int:
         """Return the number of replicas or erasure-coded fragments on a server."""
         return sum(self.arrays.held[self.first_disk[server] : self.first_disk[server + 1]].tolist())
 
-    def _holding_down(self) -> list[int]:
+    def _find_down_holders(self) -> list[int]:
         """Return the unreachable and dead servers that still hold data, and stop tracking the empty ones."""
-        self._down = {server: None for server in self._down if self.held_by(server)}
+        self._down = {server: None for server in self._down if self.count_pieces_on(server)}
         return list(self._down)
 
     def destroy(self, disk: int, groups: Numbers) -> None:
@@ -386,9 +386,9 @@ class GroupTable:
         self._hit.append(groups.copy())
         self._hit_count += len(groups)
         if self._hit_count > _SPARE_HITS + 2 * min(self.degraded_count, len(self)):
-            self._degraded()
+            self._find_degraded()
 
-    def _degraded(self) -> Numbers:
+    def _find_degraded(self) -> Numbers:
         """Return the chunks or stripes that have a destroyed replica or fragment."""
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *self._hit])
         groups = groups[: table_loops.keep_degraded(self.arrays, groups)]
@@ -405,12 +405,12 @@ class GroupTable:
             servers = [*silent, *returned]
         elif not silent:
             return
-        elif (down := len(self._holding_down())) >= fewest_missing or self.shares_servers:
+        elif (down := len(self._find_down_holders())) >= fewest_missing or self.shares_servers:
             servers = list(silent)
         else:
             # With this few servers down, only groups that have already lost a piece can become unavailable.
             if self.arrays.by_gone[fewest_missing - down :].any():
-                table_loops.review(self.arrays, self._degraded())
+                table_loops.review(self.arrays, self._find_degraded())
             return
         for server in servers:
             table_loops.review(self.arrays, self.on_server(server))
@@ -419,10 +419,10 @@ class GroupTable:
         """Return the chunks or stripes that are marked as unavailable, by a scan of the table."""
         return np.flatnonzero(self.arrays.states & UNAVAILABLE).astype(np.int32)
 
-    def by_missing(self) -> Ints:
+    def count_by_missing(self) -> Ints:
         """Histogram of chunks or stripes by unreadable replicas or fragments; last bin: lost or unavailable."""
         found = self.arrays.by_gone.copy()
-        for server in self._holding_down():
+        for server in self._find_down_holders():
             for disk in self.disks_of(server):
                 table_loops.count_unreadable(self.arrays, disk, self.on_disk(disk), found)
         found[-1] += self.counts.lost_groups
@@ -431,11 +431,11 @@ class GroupTable:
     @property
     def is_at_risk(self) -> bool:
         """Whether any replica or erasure-coded fragment is destroyed or currently unreadable."""
-        return bool(self.degraded_count) or any(map(self.held_by, self._down))
+        return bool(self.degraded_count) or any(map(self.count_pieces_on, self._down))
 
     def under_replicated_chunks(self) -> int:
         """Count the data chunks whose replica set or stripe has a destroyed or unreadable member."""
-        groups = sort_distinct(self._degraded(), *map(self.on_server, self._holding_down()))
+        groups = sort_distinct(self._find_degraded(), *map(self.on_server, self._find_down_holders()))
         chunks = np.count_nonzero(self.arrays.lengths[groups], axis=1) if self.scheme.is_code else 1
         return int((chunks * self.weights_of(groups)).sum())
 
@@ -443,7 +443,7 @@ class GroupTable:
         """Return whether some chunk or stripe could be read or decoded, but is below the minimum of its group."""
         if not self.counts.unavailable_groups or self.counts.active_pieces <= self.scheme.data_count:
             return False
-        return bool(self.by_missing()[self.scheme.width - self.counts.active_pieces + 1 : -1].any())
+        return bool(self.count_by_missing()[self.scheme.width - self.counts.active_pieces + 1 : -1].any())
 
     def unreadable_chunks(self) -> int:
         """Chunks of data that cannot be read or decoded now, lost ones included."""
@@ -451,9 +451,9 @@ class GroupTable:
         lost = self.counts.lost_chunks
         if not self.scheme.is_code or not unavailable + lost:
             return unavailable + lost
-        groups = np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_server, self._holding_down())])
+        groups = np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_server, self._find_down_holders())])
         if self.counts.active_pieces:
-            groups = np.concatenate([groups, self._degraded()])
+            groups = np.concatenate([groups, self._find_degraded()])
         return lost + int(table_loops.count_unavailable_chunks(self.arrays, sort_distinct(groups)))
 
     def recount(self) -> Recount:
@@ -479,17 +479,17 @@ def _keep_movable(table: Table, server: int, groups: Numbers) -> int:
     return count
 
 
-def _pages(pieces: int, disks: int) -> int:
+def _count_pages(pieces: int, disks: int) -> int:
     """The pages of an index: a sixteenth more than needed, for the entries of pieces that have left."""
     return pieces // PAGE * 17 // 16 + disks + 2
 
 
-def _enlarged(array: Column, rows: int) -> Column:
+def _enlarge(array: Column, rows: int) -> Column:
     """Return a copy with zeros up to ``rows`` rows. The zeros take no memory until they are written."""
     larger = np.zeros((rows, *array.shape[1:]), dtype=array.dtype)
     larger[: len(array)].view(np.uint8)[:] = array.view(np.uint8)
     return larger
 
 
-def _columns(records: Column) -> dict[str, Any]:
+def _split_columns(records: Column) -> dict[str, Any]:
     return {name: records[name] for name in records.dtype.names or ()}

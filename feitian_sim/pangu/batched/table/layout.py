@@ -19,11 +19,11 @@ from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, ROWS_PER_GROUP, fit_to_groups
 from feitian_sim.pangu.config.cell import DatasetConfig, PanguConfig
-from feitian_sim.pangu.dataset import cut, explain_overfull, preloaded, preloaded_disks, prepare, round_up
+from feitian_sim.pangu.dataset import choose_disks, choose_servers, cut, explain_overfull, prepare, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
-from feitian_sim.pangu.placement.initial_fill import deal_to_groups, stated_groups
+from feitian_sim.pangu.placement.initial_fill import deal_to_groups, weigh_groups_by_fill
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.wrapper import PlacementWrapper
 from feitian_sim.pangu.redundancy import Redundancy
@@ -53,7 +53,7 @@ class Layout:
 
     def file_sizes(self, config: PanguConfig) -> Ints:
         """Draw the sizes of the table's files again, in bytes: int64[files / weight]."""
-        parts = _file_sizes(deepcopy(self.file_stream), config.dataset, self.weight) if config.dataset else ()
+        parts = _draw_file_sizes(deepcopy(self.file_stream), config.dataset, self.weight) if config.dataset else ()
         return np.concatenate([np.zeros(0, dtype=np.int64), *parts])
 
     def estimate_real_sizes(self, config: PanguConfig, sizes: Ints) -> tuple[int, Ints]:
@@ -116,7 +116,7 @@ class Layout:
         )
 
 
-def laid_out(
+def lay_out_table(
     sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, config: PanguConfig, weight: int = 1
 ) -> Layout:
     """Place the dataset on the machines that are up, in rows of ``weight`` or, for placement groups, a little less.
@@ -133,7 +133,7 @@ def laid_out(
     groups = policy.disk_groups(view) if weight > 1 else None
     weight = weight if groups is None else fit_to_groups(config, weight, len(groups))
     file_stream = deepcopy(sim.stream("pangu.dataset"))
-    files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config, weight)
+    files, chunks, lengths = _draw_files(sim.stream("pangu.dataset"), config, weight)
     shares_servers = policy.rule is not None and policy.rule.machine > 1
     table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths, shares_servers, weight)
     table.arrays.counts.allocation_unit_bytes = config.allocation_unit
@@ -155,12 +155,12 @@ def laid_out(
     return Layout(table, view, policy, weight * files, weight * chunks, data_bytes, file_stream, weight, has_real_scatter)
 
 
-def _drawn(stream: Stream, config: PanguConfig, weight: int) -> tuple[int, int, Column]:
+def _draw_files(stream: Stream, config: PanguConfig, weight: int) -> tuple[int, int, Column]:
     """Generate random files; return the file count, chunk count and chunk lengths (a row per stripe)."""
     kind = np.uint32 if config.chunk_size < 1 << 32 else np.int64
     files = 0
     parts = [np.zeros(0, dtype=kind)]
-    for sizes in _file_sizes(stream, config.dataset, weight) if config.dataset else ():
+    for sizes in _draw_file_sizes(stream, config.dataset, weight) if config.dataset else ():
         files += len(sizes)
         parts.append(cut(sizes, config.chunk_size, config.stripe_chunks).lengths.astype(kind))
     chunks = sum(map(len, parts))
@@ -170,7 +170,7 @@ def _drawn(stream: Stream, config: PanguConfig, weight: int) -> tuple[int, int, 
     return files, chunks, np.concatenate([*parts, np.zeros(-chunks % k, dtype=kind)]).reshape(-1, k)
 
 
-def _file_sizes(stream: Stream, config: DatasetConfig, weight: int) -> Iterator[Ints]:
+def _draw_file_sizes(stream: Stream, config: DatasetConfig, weight: int) -> Iterator[Ints]:
     """Yield random file sizes in batches; the last is shortened so they sum to the dataset over ``weight``."""
     missing = -(-config.bytes // weight)
     while missing > 0:
@@ -188,7 +188,7 @@ def _deal_in_turn(policy: PlacementPolicy, view: ClusterView, sizes: Ints, first
     Real chunks are so many that the groups get equal shares; rows that are drawn at random would not give them.
     """
     groups = policy.disk_groups(view)
-    if groups is None or groups.min() < 0 or stated_groups(policy, view) is not None:
+    if groups is None or groups.min() < 0 or weigh_groups_by_fill(policy, view) is not None:
         return None
     disks: Numbers = groups[np.arange(first, first + len(sizes)) % len(groups)]
     added = np.bincount(view.disk_list.server[disks].ravel(), np.repeat(sizes, disks.shape[1]), view.count)
@@ -248,16 +248,16 @@ def _place(
         has_real_scatter &= on_copysets is not None
         if on_copysets is not None:
             servers = on_copysets
-            given = preloaded_disks(policy, view, servers, longest, first)
+            given = choose_disks(policy, view, servers, longest, first)
         elif weight > 1 and (disks := _deal_in_turn(policy, view, longest, first)) is not None:
             servers = view.disk_list.server[disks].astype(np.int32)
             given = view.disk_list.index[disks]
         else:
-            servers = np.ascontiguousarray(preloaded(policy, view, config, stream, longest, first), dtype=np.int32)
-            given = preloaded_disks(policy, view, servers, longest, first)
+            servers = np.ascontiguousarray(choose_servers(policy, view, config, stream, longest, first), dtype=np.int32)
+            given = choose_disks(policy, view, servers, longest, first)
         given = servers[:0] if given is None else np.ascontiguousarray(given, dtype=np.int32)
         full = index_loops.deal(table.arrays, first, servers, given, table.first_disk, ends, room_bytes, dealt)
         if full >= 0:
             raise SimulatedError(explain_overfull(view, config, view.names[full]))
-        view.used_bytes[:] = table.by_server(table.arrays.used_bytes)
+        view.used_bytes[:] = table.sum_by_server(table.arrays.used_bytes)
     return has_real_scatter

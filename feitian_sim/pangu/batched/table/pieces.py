@@ -74,7 +74,7 @@ def is_local(table: Table, piece: int, missing: int) -> bool:
 
 
 @inlined
-def missing_mask(table: Table, group: int, state: int) -> int:
+def mask_missing(table: Table, group: int, state: int) -> int:
     """Return the bit mask of a chunk's replicas or stripe's fragments on disks in ``state`` or worse."""
     mask = 0
     for piece in range(group_width(table)):
@@ -176,7 +176,7 @@ def holds_piece(table: Table, group: int, disk: int, pieces: int) -> bool:
 
 
 @inlined
-def fixed_sources(table: Table, piece: int, unreadable: int) -> int:
+def mask_fixed_sources(table: Table, piece: int, unreadable: int) -> int:
     """Return the bit mask of fragments that a local reconstruction code reads for a rebuild; 0 if too few."""
     if is_local(table, piece, unreadable):
         return int(table.local[piece] & ~(1 << piece))
@@ -193,7 +193,7 @@ def fixed_sources(table: Table, piece: int, unreadable: int) -> int:
 
 def tally_risk(table: Table, group: int, change: int) -> None:
     """Add a group to the counts of degraded and critical ones (``change`` 1), or remove it before it changes (-1)."""
-    unreadable = missing_mask(table, group, SILENT) if table.counts.tracks_risk else 0
+    unreadable = mask_missing(table, group, SILENT) if table.counts.tracks_risk else 0
     if unreadable:
         groups = change * row_weight(table, group)
         margin = loss_margin(table, unreadable)

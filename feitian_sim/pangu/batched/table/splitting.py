@@ -189,7 +189,7 @@ class RowSplitter:
         servers = table.arrays.server_of[:-1]
         self._excess_bytes[table.arrays.used_bytes[:-1] == 0] = 0
         real_bytes = table.arrays.used_bytes[:-1] - self._excess_bytes
-        fill_ratios = table.by_server(np.r_[real_bytes, 0]) / np.maximum(1, table.by_server(np.r_[room_bytes, 0]))
+        fill_ratios = table.sum_by_server(np.r_[real_bytes, 0]) / np.maximum(1, table.sum_by_server(np.r_[room_bytes, 0]))
         distance_bytes = real_bytes - (fill_ratios[servers] * room_bytes).astype(np.int64)
         self._excess_bytes += np.clip(distance_bytes, -self._row_bytes, self._row_bytes)
 

@@ -13,7 +13,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     is_blocked,
     is_unrecoverable,
     loss_margin,
-    missing_mask,
+    mask_missing,
     piece_size,
     row_weight,
     set_place,
@@ -44,7 +44,7 @@ def destroy(table: Table, disk: int, groups: Numbers) -> None:
     nowhere = len(table.held) - 1
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        gone = missing_mask(table, group, GONE)
+        gone = mask_missing(table, group, GONE)
         for piece in range(group_width(table)):
             if table.disks[group, piece] == disk:
                 size_bytes = piece_size(table, group, piece)
@@ -85,7 +85,7 @@ def tally_risks(table: Table, groups: Numbers, change: int) -> None:
 def count_unwritten(table: Table, groups: Numbers) -> None:
     """Update the counters for new chunks or stripes that lack some of their pieces."""
     for group in groups:
-        gone = missing_mask(table, group, GONE)
+        gone = mask_missing(table, group, GONE)
         tally_loss(table, group, 0, -1)
         tally_loss(table, group, gone, 1)
         tally_risk(table, group, 1)
@@ -105,12 +105,12 @@ def delete(table: Table, groups: Numbers) -> tuple[int, int]:
     chunks = 0
     missing = 0
     for group in groups:
-        gone = missing_mask(table, group, GONE)
+        gone = mask_missing(table, group, GONE)
         if loss_margin(table, gone) < 0:
             continue
         tally_loss(table, group, gone, -1)
         tally_risk(table, group, -1)
-        missing += count_bits(missing_mask(table, group, DEAD))
+        missing += count_bits(mask_missing(table, group, DEAD))
         for piece in range(group_width(table)):
             size_bytes = piece_size(table, group, piece)
             chunks += int(piece < data_count(table) and size_bytes > 0)
@@ -132,9 +132,9 @@ def review(table: Table, groups: Numbers) -> None:
     """Update the ``UNAVAILABLE`` flag of the chunks or stripes ``groups``, and the unavailable count."""
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        unreadable = missing_mask(table, group, SILENT)
+        unreadable = mask_missing(table, group, SILENT)
         is_out = loss_margin(table, unreadable) < 0 or is_blocked(table, unreadable)
-        is_out = is_out and loss_margin(table, missing_mask(table, group, GONE)) >= 0
+        is_out = is_out and loss_margin(table, mask_missing(table, group, GONE)) >= 0
         if (is_out or table.counts.unavailable_groups) and is_out != bool(table.states[group] & UNAVAILABLE):
             table.states[group] ^= UNAVAILABLE
             table.counts.unavailable_groups += row_weight(table, group) * (1 if is_out else -1)
@@ -146,7 +146,7 @@ def keep_degraded(table: Table, groups: Numbers) -> int:
     count = 0
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        if missing_mask(table, group, GONE) and table.states[group] != DELETED:
+        if mask_missing(table, group, GONE) and table.states[group] != DELETED:
             groups[count] = group
             count += 1
     return count
@@ -160,8 +160,8 @@ def count_unreadable(table: Table, disk: int, groups: Numbers, by_missing: Ints)
     """
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        gone = missing_mask(table, group, GONE)
-        unreadable = missing_mask(table, group, SILENT)
+        gone = mask_missing(table, group, GONE)
+        unreadable = mask_missing(table, group, SILENT)
         first = 0
         while not (unreadable & ~gone) >> first & 1:
             first += 1
@@ -177,10 +177,10 @@ def count_unavailable_chunks(table: Table, groups: Numbers) -> int:
     count = 0
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        unreadable = missing_mask(table, group, SILENT)
+        unreadable = mask_missing(table, group, SILENT)
         blocks = is_blocked(table, unreadable)
         if blocks or loss_margin(table, unreadable) < 0:
-            gone = missing_mask(table, group, GONE)
+            gone = mask_missing(table, group, GONE)
             for chunk in range(data_count(table)):
                 is_lost = loss_margin(table, gone) < 0 and is_unrecoverable(table, group, chunk, gone)
                 is_out = (blocks and table.lengths[group, chunk] > 0) or is_unrecoverable(table, group, chunk, unreadable)
@@ -232,10 +232,10 @@ def assign(
             continue
         if was >= PLANNED or (ticket < 0 and was == IDLE):
             continue
-        missing = missing_mask(table, group, DEAD)
+        missing = mask_missing(table, group, DEAD)
         left = loss_margin(table, missing)
         is_lazy = 0 < lazy_below <= left + 1 and not table.states[group] & STARTED
-        if not missing or is_lazy or (left < 0 and loss_margin(table, missing_mask(table, group, GONE)) < 0):
+        if not missing or is_lazy or (left < 0 and loss_margin(table, mask_missing(table, group, GONE)) < 0):
             table.states[group] &= 255 - STARTED - RETRIED
             set_place(table, group, IDLE)
             continue

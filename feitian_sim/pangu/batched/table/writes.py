@@ -21,7 +21,7 @@ from feitian_sim.pangu.config.cell import PanguConfig
 from feitian_sim.pangu.dataset import cut, round_up
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import BALANCED_RATIO, boundaries
-from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen, chosen_many
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, place_checked, place_many_checked
 from feitian_sim.pangu.placement.room import compute_headroom
 from feitian_sim.pangu.recovery.inactive_groups import GroupWrites
 
@@ -110,7 +110,7 @@ class Ingest:
         self._ends = np.zeros(0)
         # By server: the disk whose turn is next, and its use when it last served.
         self._turns = np.arange(view.count)
-        self._last_used_bytes = table.by_server(table.arrays.used_bytes)
+        self._last_used_bytes = table.sum_by_server(table.arrays.used_bytes)
         #: Data chunks that have been added and not deleted, and chunks or stripes that have been added.
         self.chunks = 0
         self.groups = 0
@@ -159,7 +159,7 @@ class Ingest:
         # The last entry is for pieces that are gone.
         kept_bytes[-1] = 0
         self._kept_bytes += kept_bytes[:-1]
-        self._history.add(table.by_server(kept_bytes).astype(np.float64))
+        self._history.add(table.sum_by_server(kept_bytes).astype(np.float64))
 
     def estimate_shares(self, silent: Ints) -> Floats:
         """Return the share of new chunks that each ``silent`` server gets from a master that takes it to be alive."""
@@ -168,11 +168,11 @@ class Ingest:
         sizes = np.zeros(_SAMPLE, dtype=np.int64)
         view.alive[silent], view.capacity_bytes[silent] = (
             True,
-            self._table.by_server(np.r_[self._capacity_bytes, 0])[silent],
+            self._table.sum_by_server(np.r_[self._capacity_bytes, 0])[silent],
         )
         view.used_bytes[silent] = self._last_used_bytes[silent]
         try:
-            drawn = chosen_many(self._policy, view, _SAMPLE, self._table.scheme.width, self._stream, sizes)
+            drawn = place_many_checked(self._policy, view, _SAMPLE, self._table.scheme.width, self._stream, sizes)
         except PlacementImpossible:
             return np.zeros(len(silent))
         return np.bincount(drawn.ravel(), minlength=view.count)[silent] / _SAMPLE
@@ -195,10 +195,10 @@ class Ingest:
 
     def _draw_servers(self, view: ClusterView, width: int, sizes: Ints, writer: int | None) -> Numbers:
         if writer is not None and not self._policy.computes:
-            place = partial(chosen, self._policy, view, width, self._stream, writer=writer)
+            place = partial(place_checked, self._policy, view, width, self._stream, writer=writer)
             return np.array([place(size_bytes=size_bytes) for size_bytes in sizes.tolist()])
         if width == self._table.scheme.width:
-            return chosen_many(self._policy, view, len(sizes), width, self._stream, sizes)
+            return place_many_checked(self._policy, view, len(sizes), width, self._stream, sizes)
         # Policies are fast only at the full width. These groups use every domain that is left, so a sample will do.
         sample = sizes[:_SAMPLE]
         drawn = PlacementPolicy.place_many(self._policy, view, len(sample), width, self._stream, sample)
@@ -236,7 +236,7 @@ class Ingest:
             self._store(lengths[:count], writer, weight)
             added_bytes = self._table.arrays.used_bytes - before_bytes
             self._noise.written_bytes += added_bytes[:-1]
-            self._history.add((weight - 1) * self._table.by_server(added_bytes).astype(np.float64))
+            self._history.add((weight - 1) * self._table.sum_by_server(added_bytes).astype(np.float64))
             if len(self._table) < first + count:
                 return
             lengths = lengths[count:]
@@ -263,7 +263,7 @@ class Ingest:
         view.used_bytes[:] -= server_noise_bytes
         offset_bytes = -server_noise_bytes
         if weight:
-            written_bytes = table.by_server(np.r_[self._noise.written_bytes, 0])
+            written_bytes = table.sum_by_server(np.r_[self._noise.written_bytes, 0])
             self._history.follow_copies((view.used_bytes - written_bytes).astype(np.float64), view.alive, weight)
             history_bytes = self._history.estimate_excess_bytes(view, weight, int(lengths.max()))
             view.used_bytes[:] += history_bytes
@@ -293,7 +293,7 @@ class Ingest:
             given = servers[:0] if given is None else np.ascontiguousarray(given, dtype=np.int32)
             table.append(lengths[: len(servers)])
             if len(given):
-                dealt = table.by_server(table.arrays.held)
+                dealt = table.sum_by_server(table.arrays.held)
                 full = index_loops.deal(
                     table.arrays, first, servers, given, table.first_disk, self._ends, room_bytes, dealt
                 )
@@ -307,4 +307,4 @@ class Ingest:
                 step = step if view.accepting[full] else step // 2
                 view.accepting[full] = False
             lengths = lengths[len(table) - first :]
-            view.used_bytes[:] = table.by_server(table.arrays.used_bytes) + offset_bytes
+            view.used_bytes[:] = table.sum_by_server(table.arrays.used_bytes) + offset_bytes

@@ -33,7 +33,7 @@ from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE
 from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
-from feitian_sim.pangu.placement.mixing import mixed
+from feitian_sim.pangu.placement.mixing import hash_pairs
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
 from feitian_sim.pangu.rebalance import Move, keeps_rule
 from feitian_sim.pangu.recovery import backfill, repair_limits
@@ -385,7 +385,9 @@ class BackfillScheduler(RepairScheduler):
         servers = self._map.server_of[disks] if rows else disks
         groups_on: dict[int, Mask] = {}
         assigned = []
-        for row, draw in zip(rows, mixed(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True):
+        for row, draw in zip(
+            rows, hash_pairs(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True
+        ):
             pieces = self._list_pieces(row)
             if not pieces or self._get_row(pieces[0][0]) is None:
                 continue
