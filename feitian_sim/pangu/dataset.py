@@ -212,7 +212,7 @@ def explain_overfull(view: ClusterView, config: PanguConfig, server: str = "") -
 def choose_disks(
     policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes: Ints, first: int = 0
 ) -> Servers | None:
-    """Return the disk, within its server, of each piece that :func:`choose_servers` placed; ``first`` numbers its first row.
+    """Return the disk, within its server, of each piece from :func:`choose_servers`; ``first`` numbers its first row.
 
     That is the disk of its placement group, or one that gives each disk its stated fill. The server chooses where the
     result is -1, and everywhere if it is None.

@@ -95,7 +95,7 @@ def calls(monkeypatch: pytest.MonkeyPatch) -> Iterator[Counter[str]]:
 
         monkeypatch.setattr(holder, name, counted)
 
-    count(layouts, "laid_out")
+    count(layouts, "lay_out_table")
     count(layouts, "surveyed")
     count(ClusterMap, "hash_all", lambda _, members: f"map of {members.sum()}")
     layouts.release_layout()
@@ -129,7 +129,7 @@ def test_a_run_on_a_kept_layout_equals_that_run_alone(prepare, place, layout_cou
         kept = build(replace(points[number], reuses_layout=True)).run(may_refine=False)
         assert kept.digest == alone[number].digest
         assert kept.metrics["plugin.prepared_count.sum"] == 1
-    assert calls["laid_out"] == layout_count
+    assert calls["lay_out_table"] == layout_count
     # The copy lacks nothing: the same run on the very objects that have placed the dataset.
     monkeypatch.setattr(layouts, "_create_transfer", lambda _: None)
     monkeypatch.setattr(layouts, "deepcopy", lambda policy: policy)
@@ -142,9 +142,9 @@ def test_the_runs_with_requests_share_a_layout_and_the_map_of_their_design(polic
     reads = "load=[{kind: read, read_size: 64MiB, clients: 48}]"
     design = Design(load(write_scenario(tmp_path), [f"pangu.placement={policy}", reads, "pangu.request_budget=1000"]))
     assumptions = choose_assumptions(design)
-    placed_count = calls["laid_out"]
+    placed_count = calls["lay_out_table"]
     assert measure_clients(design, assumptions, ["machine"]).outcome == "yes"
-    assert (calls["laid_out"] - placed_count, calls["surveyed"], calls["map of 10"]) == (1, 0, map_count)
+    assert (calls["lay_out_table"] - placed_count, calls["surveyed"], calls["map of 10"]) == (1, 0, map_count)
     assert not layouts._kept
 
 
@@ -157,7 +157,7 @@ def test_a_class_of_a_session_gets_its_state_from_a_kept_layout(tmp_path, calls,
     del sys.modules["kept_helper"]
     overrides = {"pangu.placement": session["Stateful"], "pangu.share_layout": True}
     results = feitian_sim.run(path, overrides=overrides, runs=2, baseline=False, output=tmp_path)
-    assert (calls["laid_out"], session["CHOICES"]) == (1, [])
+    assert (calls["lay_out_table"], session["CHOICES"]) == (1, [])
     alone = build(load(path, [OWN, "pangu.share_layout=true"], runs=2), 1).run()
     assert read_record(results.run_folders[1]).digest == alone.digest
 
@@ -167,7 +167,7 @@ def test_tables_of_different_weights_share_a_map(tmp_path, calls):
     for pieces in (1000, 100):
         settings = ["pangu.placement={kind: crush, groups: 8}", f"pangu.max_pieces={pieces}", "pangu.dataset.bytes=3GB"]
         build(replace(load(path, settings), reuses_layout=True))
-    assert calls == {"laid_out": 2, "map of 10": 1}
+    assert calls == {"lay_out_table": 2, "map of 10": 1}
 
 
 def test_a_large_layout_is_freed_before_the_next_is_placed(tmp_path, calls, monkeypatch):
@@ -177,4 +177,4 @@ def test_a_large_layout_is_freed_before_the_next_is_placed(tmp_path, calls, monk
     for policy in ("hdfs", "hdfs", "random", "hdfs"):
         build(replace(load(path, [f"pangu.placement={policy}"]), reuses_layout=True))
         assert len(layouts._kept) == 1
-    assert calls["laid_out"] == 3
+    assert calls["lay_out_table"] == 3

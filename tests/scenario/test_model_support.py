@@ -135,10 +135,10 @@ def test_a_controller_replaces_a_machine_by_a_spare(tmp_path: Path) -> None:
     """
     settings = "load[0].spares=[r5/m0]", "shennong={inspect: 5s, analysis: {period: 10s}}"
     platform = build(_load_controller(tmp_path, body, PANGU, *settings))
-    assert platform.pangu.table.held_by(5) == 0
+    assert platform.pangu.table.count_pieces_on(5) == 0
     result = platform.run()
     assert (result.metrics["plugin.disks.last"], result.metrics["pangu.drained_count"]) == (5, 1)
-    assert platform.pangu.table.held_by(4) == 0 < platform.pangu.table.held_by(5)
+    assert platform.pangu.table.count_pieces_on(4) == 0 < platform.pangu.table.count_pieces_on(5)
     assert not result.left_out
 
 

@@ -392,7 +392,7 @@ def thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
     """Yield (n, probability that the n-th lost fragment is the first to lose data); one pair for MDS codes."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
-        fatal = scheme.count_fatal_sets(count) / math.comb(scheme.width, count)
+        fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)
         yield count, fatal - before
         before = fatal
 

@@ -100,7 +100,7 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     scheme = table.scheme
     counts = range(scheme.fewest_fatal, scheme.width + 1)
     chances = np.array(
-        [scheme.count_fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
+        [scheme.fatal_sets(count) * _compute_exact_hit_chance(source, count, scheme.width) for count in counts]
     )
     if not chances.any():
         return Losses()
@@ -176,8 +176,8 @@ def _estimate_overlaps(
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         # Orderings of ``count`` pieces in which the last one makes the set fatal.
-        already = scheme.count_fatal_sets(count - 1) * (scheme.width - count + 1)
-        orders = (scheme.count_fatal_sets(count) * count - already) * math.factorial(count - 1)
+        already = scheme.fatal_sets(count - 1) * (scheme.width - count + 1)
+        orders = (scheme.fatal_sets(count) * count - already) * math.factorial(count - 1)
         for injections, repeat in zip(rates, repeats.tolist(), strict=True):
             each = exposure * injections / bin_s
             found = orders * repeat * bin_s * table.groups * integral.of(each, pieces / pieces.sum(), count)

@@ -158,7 +158,7 @@ class GoodCopiesStay(_Drops):
             return
         self.evaluated += 1
         missing = self._minimum - fact.others
-        if missing > 0 and not self.excuse("other-copies-harmed", self._harmed_beside(fact) >= missing):
+        if missing > 0 and not self.excuse("other-copies-harmed", self._count_other_harmed(fact) >= missing):
             self.violate(now_ns, f"{fact.server} drops a good replica of chunk {fact.chunk}: {fact.others} others")
 
 
@@ -178,6 +178,6 @@ class PiecesStay(_Drops):
     @on("pangu.piece_dropped")
     def _on_piece_dropped(self, now_ns: int, fact: stripe_facts.PieceDropped) -> None:
         self.evaluated += 1
-        if fact.is_last and fact.missing > 1 and not self.excuse("other-copies-harmed", self._harmed_beside(fact)):
+        if fact.is_last and fact.missing > 1 and not self.excuse("other-copies-harmed", self._count_other_harmed(fact)):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"
             self.violate(now_ns, f"{text}: its stripe is missing {fact.missing} pieces")

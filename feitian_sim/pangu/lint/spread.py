@@ -199,8 +199,8 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
         for level, limit in rule.limits.items():
             if limit > spare and getattr(pangu.spread, level) is not None and can_lose(scenario, level):
                 message = (
-                    f"the loss of one {_format_level(level)} can lose data: it may hold {limit} of {_format_pieces(scheme)}, "
-                    f"and only {spare} may be lost; {_advise_limit(rule, level, view, scheme)}"
+                    f"the loss of one {_format_level(level)} can lose data: it may hold {limit} of "
+                    f"{_format_pieces(scheme)}, and only {spare} may be lost; {_advise_limit(rule, level, view, scheme)}"
                 )
                 yield scenario.problem((*_SPREAD, level), message)
     elif rule.machine > 1 or (rule.rack or 1) > 1 or (rule.zone or 0) > spare > 0:
@@ -213,7 +213,8 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
         ]
         fatal = [_format_level(level) for level, limit in rule.limits.items() if limit > spare]
         message = (
-            f"the cluster is too small to keep {_format_pieces(scheme)} apart, so they get the most even spread, at most {rule}; "
+            f"the cluster is too small to keep {_format_pieces(scheme)} apart, so they get the most even spread, "
+            f"at most {rule}; "
             f"data survives the loss of any {' or '.join([*survives, f'{spare} disk' + 's' * (spare != 1)])}"
             f"{f', but not of a {fatal[-1]}' if fatal else ''}; state pangu.spread to choose the rule yourself"
         )

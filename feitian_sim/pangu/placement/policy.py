@@ -7,8 +7,8 @@ there are rather than leave a chunk at risk; ``satisfied`` returns whether the r
 Under an erasure code a second copy of the policy places stripes. It treats a stripe as a chunk with one replica per
 fragment.
 
-A policy may come from the user, so its answers are checked before they are used (:func:`place_checked`). A duplicate, unknown or
-dead server would otherwise cause an error much later and somewhere else.
+A policy may come from the user, so its answers are checked before they are used (:func:`place_checked`). A duplicate,
+unknown or dead server would otherwise cause an error much later and somewhere else.
 """
 
 from __future__ import annotations

@@ -63,16 +63,16 @@ class ErasureCode(ReedSolomon):
         masks, inverse = np.unique(missing, return_inverse=True)
         return np.array([self.margin(mask) for mask in masks.tolist()], np.int8)[inverse].reshape(missing.shape)
 
-    def count_fatal_sets(self, losses: int) -> int:
+    def fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing pieces that lose data."""
         if self._is_mds or losses > self.m:
-            return ReedSolomon(self.k, self.m).count_fatal_sets(losses)
+            return ReedSolomon(self.k, self.m).fatal_sets(losses)
         return sum(map(self.is_fatal, self._sets(losses)))
 
-    def count_losing_sets(self, losses: int) -> int:
+    def losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing pieces that lose a given data chunk, on average."""
         if self._is_mds:
-            return super().count_losing_sets(losses)
+            return super().losing_sets(losses)
         return -(-sum(map(self._count_lost, self._sets(losses))) // self.k)
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:

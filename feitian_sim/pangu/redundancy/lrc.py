@@ -95,11 +95,11 @@ class LocalReconstruction(Redundancy):
     def _margins(self) -> dict[int, int]:
         return {}
 
-    def count_fatal_sets(self, losses: int) -> int:
+    def fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose data."""
         return self._count_undecodable(losses, self.local_count)
 
-    def count_losing_sets(self, losses: int) -> int:
+    def losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk.
 
         Such a combination is undecodable, and includes the chunk and at least one more fragment of its local parity

@@ -29,10 +29,10 @@ class _AnyPieces(Redundancy):
     def margin(self, missing: int) -> int:
         return max(self.width - self.data_count - missing.bit_count(), -1)
 
-    def count_fatal_sets(self, losses: int) -> int:
+    def fatal_sets(self, losses: int) -> int:
         return comb(self.width, losses) if losses >= self.fewest_fatal else 0
 
-    def count_losing_sets(self, losses: int) -> int:
+    def losing_sets(self, losses: int) -> int:
         return comb(self.width - 1, losses - 1) if losses >= self.fewest_fatal else 0
 
     def reads(self, piece: int, missing: int, order: Sequence[int] | None = None) -> tuple[int, ...] | None:

@@ -103,20 +103,20 @@ class Redundancy(ABC):
         return self.margin(missing) < 0
 
     @abstractmethod
-    def count_fatal_sets(self, losses: int) -> int:
+    def fatal_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing replicas or fragments that lose data."""
 
     @abstractmethod
-    def count_losing_sets(self, losses: int) -> int:
+    def losing_sets(self, losses: int) -> int:
         """Return the number of combinations of ``losses`` missing fragments that lose one given data chunk."""
 
     def count_destroying_sets(self, losses: int) -> int:
-        """As :meth:`count_losing_sets`, but a chunk of an interleaved stripe is lost with any other."""
-        return self.count_fatal_sets(losses) if self.is_interleaved else self.count_losing_sets(losses)
+        """As :meth:`losing_sets`, but a chunk of an interleaved stripe is lost with any other."""
+        return self.fatal_sets(losses) if self.is_interleaved else self.losing_sets(losses)
 
     def mean_chunks_lost(self, losses: int) -> float:
         """Return the mean number of data chunks lost, given that ``losses`` missing fragments lose data."""
-        return self.data_count * self.count_destroying_sets(losses) / self.count_fatal_sets(losses)
+        return self.data_count * self.count_destroying_sets(losses) / self.fatal_sets(losses)
 
     def list_lost(self, missing: int) -> list[int]:
         """Return the data pieces whose chunks are lost without the pieces in the bit mask ``missing``."""

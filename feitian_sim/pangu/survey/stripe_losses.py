@@ -80,7 +80,7 @@ def stripe_burst_risk(
 
     else:
         chances = _compute_hit_chances(servers, failures, code.width)
-        steps = np.cumsum([code.count_fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
+        steps = np.cumsum([code.fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
         first = len(rows) * float(steps[-1])
 
         def draw(count: int) -> list[Ints]:
@@ -165,7 +165,7 @@ def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, s
 def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
     """Return the stripes' server rows without duplicates; under an MDS code, the order in a row is ignored."""
     fewest = code.fewest_fatal
-    if code.count_fatal_sets(fewest) == math.comb(code.width, fewest):
+    if code.fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
     return layout.distinct[0]
 

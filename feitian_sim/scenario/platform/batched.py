@@ -224,7 +224,7 @@ class BatchedRuns:
         usage = UsageMonitor(self.datacenter, cell)
         if self.requests is not None:
             self.requests.hardware.on_served = usage.sample_requests
-            observer.client_bytes = self.requests.hardware.carried_bytes
+            observer.client_bytes = self.requests.hardware.sum_carried_bytes
             RequestProgress(sim, self.requests.hardware, {name: load.kind for name, load in self._loads.items()})
             self.utilization = self.requests.utilization
         elif cell.jobs is not None:

@@ -51,8 +51,8 @@ def surveyed(scenario: Loaded, run: int = 0) -> list[dict[str, list[Any]]]:
 def layouts(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """The runs whose random streams have placed a dataset."""
     placing.release_layout()
-    runs, laid_out = [], placing.laid_out
-    monkeypatch.setattr(placing, "laid_out", lambda sim, *more: runs.append(sim.run_number) or laid_out(sim, *more))
+    runs, laid_out = [], placing.lay_out_table
+    monkeypatch.setattr(placing, "lay_out_table", lambda sim, *more: runs.append(sim.run_number) or laid_out(sim, *more))
     return runs
 
 

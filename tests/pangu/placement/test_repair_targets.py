@@ -103,8 +103,8 @@ def test_every_built_in_policy_repairs_in_bulk_and_keeps_its_rule(kind: str, set
         settings = settings[:1]
     runs = BatchedRuns(load_text(MACHINE_LOSS, overrides=(f"pangu.placement={NARROW.get(kind, kind)}", *settings)))
     calls = []
-    chosen = targets.chosen
-    monkeypatch.setattr(targets, "chosen", lambda *args, **named: calls.append(args) or chosen(*args, **named))
+    chosen = targets.place_checked
+    monkeypatch.setattr(targets, "place_checked", lambda *args, **named: calls.append(args) or chosen(*args, **named))
     monkeypatch.delattr(targets.Targets, "ask_policy")
     outcome = runs.simulate(0, keep_table=True)
     assert len(calls) < outcome.repaired_pieces / 20

@@ -141,8 +141,8 @@ def grow(cell, model, policy, racks, *settings, times=("10s",)):
 )
 def test_growth_moves_what_the_function_moves(model, policy, redundancy, expected_ratio, cell, monkeypatch):
     calls = []
-    chosen = computed.chosen
-    monkeypatch.setattr(computed, "chosen", lambda *given, **named: calls.append(None) or chosen(*given, **named))
+    chosen = computed.place_checked
+    monkeypatch.setattr(computed, "place_checked", lambda *given, **named: calls.append(None) or chosen(*given, **named))
     result = grow(cell, model, policy, 7, f"pangu.redundancy={redundancy}", "pangu.survey={}")
     moved_bytes = result.metrics["pangu.balance_moved_bytes"]
     assert not isinstance(moved_bytes, AtLeast)

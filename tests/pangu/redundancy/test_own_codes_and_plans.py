@@ -174,9 +174,9 @@ def test_what_a_code_survives_is_derived_from_its_reads():
     assert own.margins(masks).tolist() == built_in.margins(masks).tolist()
     assert own.count_lost(masks).tolist() == built_in.count_lost(masks).tolist()
     for losses in range(1, 11):
-        assert (own.count_fatal_sets(losses), own.count_losing_sets(losses)) == (
-            built_in.count_fatal_sets(losses),
-            built_in.count_losing_sets(losses),
+        assert (own.fatal_sets(losses), own.losing_sets(losses)) == (
+            built_in.fatal_sets(losses),
+            built_in.losing_sets(losses),
         )
 
 

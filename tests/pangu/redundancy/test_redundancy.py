@@ -22,7 +22,7 @@ def test_margin_is_one_less_than_the_fewest_further_losses_that_are_fatal(name: 
     assert scheme.margins(masks.astype(np.uint16)).tolist() == expected
     assert [scheme.margin(mask) for mask in masks.tolist()] == expected
     by_size = np.bincount(np.bitwise_count(fatal), minlength=scheme.width + 1)
-    assert [scheme.count_fatal_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
+    assert [scheme.fatal_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
     lost = np.array(
         [
             [mask >> piece & 1 and scheme.reads(piece, mask) is None for piece in range(scheme.data_count)]
@@ -31,7 +31,7 @@ def test_margin_is_one_less_than_the_fewest_further_losses_that_are_fatal(name: 
     )
     assert scheme.count_lost(masks).tolist() == lost.sum(axis=1).tolist()
     by_size = np.bincount(np.bitwise_count(masks[lost[:, 0] > 0]), minlength=scheme.width + 1)
-    assert [scheme.count_losing_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
+    assert [scheme.losing_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
 
 
 @pytest.mark.parametrize("name", SMALL)
@@ -51,7 +51,7 @@ def test_lrc_has_the_published_properties() -> None:
     for name, local in (("lrc-6-2-2", 3), ("lrc-12-2-2", 6)):
         scheme = redundancy_from(name)
         assert scheme.fewest_fatal == 4
-        assert round(1 - scheme.count_fatal_sets(4) / comb(scheme.width, 4), 2) == 0.86
+        assert round(1 - scheme.fatal_sets(4) / comb(scheme.width, 4), 2) == 0.86
         assert len(scheme.reads(0, 0) or ()) == local
     assert redundancy_from("lrc-12-2-2").data_share_ratio == 0.75
 

@@ -163,7 +163,7 @@ class Drains(_Lane):
         self._wait(moves)
 
     def _feed(self) -> None:
-        moves, holders, found = self._next()
+        moves, holders, found = self._dequeue_batch()
         is_free = self._skip_blocked(moves, found[:, 2])
         if not is_free.any():
             return
@@ -360,7 +360,7 @@ class Balancing(_Lane):
         scheduler.resume()
 
     def _feed(self) -> None:
-        moves, holders, found = self._next()
+        moves, holders, found = self._dequeue_batch()
         targets = moves[:, 2]
         view = self._view
         rule = self._policy.rule
@@ -510,7 +510,7 @@ class Respreading(_Lane):
         moves[:, 1] = servers[
             np.arange(len(moves)), np.where(left.min(axis=0)[:, None] == left.T, fill, -1).argmax(axis=1)
         ]
-        moves, holders, found = self._next()
+        moves, holders, found = self._dequeue_batch()
         if not len(moves):
             return
         targets = self._targets.plan(holders, found[:, 1])
