@@ -54,7 +54,7 @@ class ErasureCode(ReedSolomon):
         if self._is_mds:
             return super().margin(missing)
         if missing not in self._margins:
-            worse = (self.margin(missing | 1 << piece) for piece in self._there(missing, None))
+            worse = (self.margin(missing | 1 << piece) for piece in self._list_present(missing, None))
             self._margins[missing] = -1 if self.is_fatal(missing) else 1 + min(worse)
         return self._margins[missing]
 

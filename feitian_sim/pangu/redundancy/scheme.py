@@ -23,7 +23,7 @@ def mask_of(pieces: Iterable[int]) -> int:
     return sum(1 << piece for piece in pieces)
 
 
-def counted(masks: Masks) -> npt.NDArray[np.int8]:
+def count_pieces(masks: Masks) -> npt.NDArray[np.int8]:
     """Return the number of replicas or fragments (set bits) in each mask."""
     return np.bitwise_count(masks).astype(np.int8)
 
@@ -127,7 +127,7 @@ class Redundancy(ABC):
             return list(pieces)
         return [piece for piece in pieces if missing >> piece & 1 and self.reads(piece, missing) is None]
 
-    def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:
+    def count_lost(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask of missing fragments, return the number of data chunks in :meth:`list_lost`."""
         lost = np.zeros(missing.shape, dtype=np.int8)
         fatal = self.fatal(missing)
@@ -193,5 +193,5 @@ class Redundancy(ABC):
         ``pieces`` and ``missing`` have the same shape.
         """
 
-    def _there(self, missing: int, order: Sequence[int] | None) -> list[int]:
+    def _list_present(self, missing: int, order: Sequence[int] | None) -> list[int]:
         return [piece for piece in (range(self.width) if order is None else order) if not missing >> piece & 1]

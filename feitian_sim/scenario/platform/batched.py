@@ -36,25 +36,25 @@ from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import CHUNK_SERVER_ROLE, BatchedCell
 from feitian_sim.pangu.batched.copies.state import REPAIR, RESPREAD, LogRow
 from feitian_sim.pangu.batched.facts import DataLost, Weighted
+from feitian_sim.pangu.batched.loads.disk_latencies import DiskLatencies
+from feitian_sim.pangu.batched.loads.mean_load import MeanLoad
+from feitian_sim.pangu.batched.loads.request_hardware import create_caches, list_demands, subtract_cache_hits
+from feitian_sim.pangu.batched.loads.request_progress import RequestProgress
+from feitian_sim.pangu.batched.loads.requests import Requests
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, find_fill_shortfalls, find_row_shortfalls
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.layout import laid_out
+from feitian_sim.pangu.batched.table.layout import lay_out_table
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
-from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
-from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
-from feitian_sim.pangu.loads.batched.request_hardware import create_caches, demands, subtract_cache_hits
-from feitian_sim.pangu.loads.batched.request_progress import RequestProgress
-from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.reads.cache_model import SteadyCaches
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.record import Rows
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
@@ -184,7 +184,7 @@ class BatchedRuns:
                 self.layout, self.rebalancer, self._survey = placed
             else:
                 release_layout()
-                self.layout = laid_out(sim, self.datacenter, policy, config, weight)
+                self.layout = lay_out_table(sim, self.datacenter, policy, config, weight)
                 self._survey = ()
         # The layout holds objects of the users' classes, so each run on it starts from their present state.
         self._plugin_state = PluginSnapshot(part.own.made for part in loaded.policies)
@@ -224,7 +224,7 @@ class BatchedRuns:
         usage = UsageMonitor(self.datacenter, cell)
         if self.requests is not None:
             self.requests.hardware.on_served = usage.sample_requests
-            observer.client_bytes = self.requests.hardware.carried_bytes
+            observer.client_bytes = self.requests.hardware.sum_carried_bytes
             RequestProgress(sim, self.requests.hardware, {name: load.kind for name, load in self._loads.items()})
             self.utilization = self.requests.utilization
         elif cell.jobs is not None:
@@ -465,7 +465,7 @@ class BatchedRuns:
         cell = self._cell(datacenter, (self.layout.table if table is None else table).copy(), on_log, merges=False)
         if loads:
             mean_load = MeanLoad(datacenter, cell, self._config)
-            all_demands = zip(demands(loads, self._config, datacenter), loads.values(), strict=True)
+            all_demands = zip(list_demands(loads, self._config, datacenter), loads.values(), strict=True)
             misses = [subtract_cache_hits(demand, load, self._caches) for demand, load in all_demands]
             spread_loads = partial(mean_load.expect, misses)
             spread_loads()

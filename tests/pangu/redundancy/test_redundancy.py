@@ -29,7 +29,7 @@ def test_margin_is_one_less_than_the_fewest_further_losses_that_are_fatal(name: 
             for mask in masks.tolist()
         ]
     )
-    assert scheme.lost_counts(masks).tolist() == lost.sum(axis=1).tolist()
+    assert scheme.count_lost(masks).tolist() == lost.sum(axis=1).tolist()
     by_size = np.bincount(np.bitwise_count(masks[lost[:, 0] > 0]), minlength=scheme.width + 1)
     assert [scheme.losing_sets(size) for size in range(scheme.width + 1)] == by_size.tolist()
 

@@ -12,14 +12,13 @@ from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.jit.compiled import compiled, inlined, prefetch
-from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.requests.choice import (
     choose_nearest,
     choose_to_read,
     choose_to_write,
     draw_silent_server,
     find_location,
-    listed_server,
+    get_listed_server,
     note_lookup,
     use_cache,
     waits_for_group,
@@ -66,6 +65,7 @@ from feitian_sim.pangu.batched.requests.timers import age_ns, derive_draw, free_
 from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, find_primary, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import READABLE, Table
 from feitian_sim.pangu.content.stripe_units import count_bytes_before
+from feitian_sim.pangu.record import Rows
 
 #: The rows of the table are prefetched this many arrivals ahead.
 _AHEAD = 8
@@ -182,7 +182,7 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
         if data_count(table) > 1:
             # A stripe has no primary.
             return False
-        peer = max(0, listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
+        peer = max(0, get_listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
     charge_lookup(traffic, peer)
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)

@@ -8,11 +8,11 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.batched.loads.request_hardware import RequestHardware, find_queued
+from feitian_sim.pangu.batched.loads.request_loads import BLOCK, RequestSource
+from feitian_sim.pangu.batched.loads.settling import Settling
 from feitian_sim.pangu.batched.requests.clients import start_clients
 from feitian_sim.pangu.batched.requests.state import Traffic
-from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, find_queued
-from feitian_sim.pangu.loads.batched.request_loads import BLOCK, RequestSource
-from feitian_sim.pangu.loads.batched.settling import Settling
 
 #: The rate is measured over about this many requests, which gives an error of 7 %.
 _MEMORY = 200
@@ -47,7 +47,7 @@ class ClosedLoad(RequestSource):
         steps = range(1, _RAMP_SEGMENTS + 1) if self.config.ramp else ()
         return [self.config.start + self.config.ramp * step // _RAMP_SEGMENTS for step in steps]
 
-    def expected(self, from_ns: int, until_ns: int) -> float:
+    def estimate_requests(self, from_ns: int, until_ns: int) -> float:
         """Return the mean number of requests between two times, whatever the load's start, stop and limit."""
         return (self.rate or self.peak_rate) * max(0, until_ns - from_ns) / SECOND
 

@@ -11,8 +11,8 @@ import numpy as np
 from feitian_sim.kernel import SECOND, Stream, portable_math
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.loads.mean_load import Demand
 from feitian_sim.pangu.batched.requests.state import Traffic
-from feitian_sim.pangu.loads.batched.mean_load import Demand
 
 
 class SkippedCalls:
@@ -55,7 +55,7 @@ class SkippedCalls:
                 return clients, rates / len(clients)
             # The master calls the primary of each new chunk, and then avoids it for all clients.
             return np.array([master]), rates / table.scheme.width
-        listed = table.by_server(table.arrays.held)
+        listed = table.sum_by_server(table.arrays.held)
         for server in self._cell.silent:
             listed[server] += sum(table.weigh(groups) for groups in self._cell.unreported.get(server, ()))
         shares = listed[traffic.silent] / max(1, int(listed.sum()))
