@@ -7,7 +7,7 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.fuxi.job.metrics import JOB_METRICS, busy_span_s
+from feitian_sim.fuxi.job.metrics import JOB_METRICS, measure_busy_span_s
 from feitian_sim.fuxi.ports import MASTER_ROLE
 from feitian_sim.fuxi.resources import TOO_LARGE, TOO_WIDE
 from feitian_sim.fuxi.service.metrics import SERVICE_METRICS
@@ -106,7 +106,7 @@ def _decision_rate(tables: Tables) -> Measured:
 
 
 def _utilization(tables: Tables) -> Measured:
-    used, span_s = _share("cpu", "used", tables), busy_span_s(tables)
+    used, span_s = _share("cpu", "used", tables), measure_busy_span_s(tables)
     return min(1.0, used * (tables.duration_s - tables.warmup_s) / span_s) if isinstance(used, float) and span_s else None
 
 

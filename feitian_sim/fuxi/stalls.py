@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 
 import numpy as np
 
-from feitian_sim.fuxi.job.metrics import open_jobs
+from feitian_sim.fuxi.job.metrics import list_open_jobs
 from feitian_sim.fuxi.service.metrics import unserved, wanted_services
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
 from feitian_sim.kernel.measures.metric import Tables, rows
@@ -56,7 +56,7 @@ def _jobs(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[str, float, str]]:
     """Yield the name, the time of the last progress and the reason for waiting, for each stalled job."""
-    there = open_jobs(tables)
+    there = list_open_jobs(tables)
     still = {job: since_s for job, since_s in there.items() if since_s < before_s}
     moving = dict.fromkeys(tables.column("fuxi.instance_open", "job").tolist())
     for kind, name in _MOVES.items():

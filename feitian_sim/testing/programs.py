@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.job.description import JobDescription
-from feitian_sim.fuxi.job.job_file import job_of
+from feitian_sim.fuxi.job.job_file import parse_job
 from feitian_sim.fuxi.job.program import (
     InstanceView,
     JobProgram,
@@ -20,7 +20,7 @@ from feitian_sim.fuxi.job.program import (
     MayFail,
     ReadsPart,
     TaskProgram,
-    amount,
+    ask_amount,
     failure,
 )
 from feitian_sim.fuxi.job.split import Split as FilePart
@@ -65,9 +65,9 @@ def _reported(program: TaskProgram, sight: InstanceView) -> tuple[Any, ...]:
     """Return the validated results of each of the program's methods for one task instance."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
-        reported: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]
+        reported: list[Any] = [ask_amount(program, "compute_ns", sight), ask_amount(program, "output_bytes", sight)]
         if isinstance(program, ReadsPart):
-            read = amount(program, "read_bytes", sight)
+            read = ask_amount(program, "read_bytes", sight)
             assert read <= offered, f"{program!r} reads {read} bytes of files that have {offered}"
             reported.append(read)
         if isinstance(program, MayFail):
@@ -104,7 +104,7 @@ def _described(program: JobProgram, number: int) -> JobDescription:
         return reported
     assert isinstance(reported, Mapping), f"{program!r} gives {reported!r} for job {number}, not a mapping"
     try:
-        return job_of({"name": "job", **reported}, f"{program!r}, job {number}")
+        return parse_job({"name": "job", **reported}, f"{program!r}, job {number}")
     except ScenarioError as error:
         raise AssertionError(str(error)) from error
 

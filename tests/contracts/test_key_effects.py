@@ -98,10 +98,10 @@ def test_a_master_without_a_quorum_resigns_after_resign_after():
 
 def test_a_job_avoids_a_machine_once_job_after_tasks_do():
     blacklist = Blacklist(BlacklistConfig(task_after=1, job_after=2, max_share=0.25), 8)
-    blacklist.instance_failed(0, 0, 5)
-    assert not blacklist.job_must_know(5)
-    blacklist.instance_failed(1, 0, 5)
-    assert blacklist.job_must_know(5)
+    blacklist.record_instance_failure(0, 0, 5)
+    assert not blacklist.escalate_to_job(5)
+    blacklist.record_instance_failure(1, 0, 5)
+    assert blacklist.escalate_to_job(5)
 
 
 def test_map_workers_and_reduce_workers_limit_the_instances_that_run_at_once():

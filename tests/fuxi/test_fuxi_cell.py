@@ -219,7 +219,7 @@ def test_a_machine_that_several_applications_marked_is_disabled_and_tried_again(
     # Twice by one is once; and of two machines only one may be disabled: a tenth of twelve.
     for machine, names in (("r0/m2", "aa"), ("r1/m2", "ab"), ("r2/m2", "bc")):
         for name in names:
-            masters[name].bad_machine(machine, "a test")
+            masters[name].report_bad_machine(machine, "a test")
     cell.run(45)
     assert [(item.machine, item.reason) for item in cell.of(MachineDisabled)] == [("r1/m2", "marks")]
     before = cell.kind.log("a", "granted")[-1][0]

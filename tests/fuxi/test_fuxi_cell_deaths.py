@@ -298,7 +298,7 @@ def test_a_grant_that_is_lost_with_its_machine_before_it_was_sent_is_wanted_agai
     cell.run(10)
     master, context, now_ns = cell.kind.masters[0], cell.core.context, cell.sim.now
     machine = next(machine for machine in context.machines if machine.name != master.host.machine.name)
-    wanted = master.link.wanted(1)
+    wanted = master.link.count_wanted(1)
     context.apply(context.scheduler.freed("a", 1, machine.index, 1, now_ns), now_ns)
     assert context.apps["a"].units[1].outstanding == wanted - 1
     cell.core.machines.lose(machine, now_ns)

@@ -102,7 +102,7 @@ class FamilyMaster:
             host.sim, host.endpoint, host.directory, host.start.app, host.start.attempt, self, **times
         )
 
-    def restored(self, holdings: Any) -> None:
+    def on_holdings_restored(self, holdings: Any) -> None:
         for name, description in self.left.items():
             self._client.submit(name, "job", description, partial(self._submitted, name))
 
@@ -115,16 +115,16 @@ class FamilyMaster:
         if not self.left:
             self._link.end(True, "")
 
-    def granted(self, unit: int, machine: str, count: int) -> None:
+    def on_units_granted(self, unit: int, machine: str, count: int) -> None:
         raise AssertionError("it asks for nothing itself")
 
-    taken_back = granted
+    on_units_revoked = on_units_granted
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         pass
 
-    disabled = lost
-    enabled = lost
+    on_machine_disabled = on_machine_lost
+    on_machine_enabled = on_machine_lost
 
 
 @dataclass

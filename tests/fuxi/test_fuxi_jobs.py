@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from pydantic import TypeAdapter, ValidationError
 
-from feitian_sim.fuxi.job.plan import plan_of
+from feitian_sim.fuxi.job.plan import build_plan
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
 from feitian_sim.fuxi.loads.trace_inputs import inputs_of
@@ -47,20 +47,20 @@ def test_a_paper_job_has_maps_and_reduces_of_one_time(sim: Simulation, kind: str
             "time": {"kind": "uniform", "low": "10s", "high": "10m"},
         }
     )
-    plan = plan_of(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines)
+    plan = build_plan(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines)
     maps, reduces = plan.tasks
     assert (maps.instances, reduces.instances) == (100, 10)
     assert maps.vector == (500, 2 * GB, 0)
     assert maps.time_ns == reduces.time_ns
     assert maps.output_bytes == left  # type: ignore[union-attr]
-    again = plan_of(shape.job("w-2", stream(Simulation(seed=2))), DIMENSIONS, SIZE.machines)
+    again = build_plan(shape.job("w-2", stream(Simulation(seed=2))), DIMENSIONS, SIZE.machines)
     assert again.tasks[0].time_ns != maps.time_ns
 
 
 def test_a_paper_job_may_have_fewer_workers_than_instances(sim: Simulation) -> None:
     """The next whole number of them, at least one."""
     shape = PaperJob.model_validate({"kind": "wordcount", "maps": 1000, "reduces": 2, "workers_per_instance": 0.386})
-    maps, reduces = plan_of(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines).tasks
+    maps, reduces = build_plan(shape.job("w-1", stream(sim)), DIMENSIONS, SIZE.machines).tasks
     assert (maps.instances, maps.workers) == (1000, 386)
     assert (reduces.instances, reduces.workers) == (2, 1)
 
@@ -85,7 +85,7 @@ def test_each_job_can_have_a_package_of_its_own(sim: Simulation) -> None:
 def test_a_sort_goes_from_pangu_to_pangu(sim: Simulation) -> None:
     """Maps read files in splits; reduces pull what they leave, sort it, and write it to Pangu."""
     shape = SortJob.model_validate({"kind": "sort", "input": "/dataset/*", "reduces": 7, "map_rate": "80MB/s"})
-    plan = plan_of(shape.job("s-1", stream(sim)), DIMENSIONS, SIZE.machines)
+    plan = build_plan(shape.job("s-1", stream(sim)), DIMENSIONS, SIZE.machines)
     maps, reduces = plan.tasks
     assert (maps.instances, maps.split_bytes, maps.rate_bytes_per_s) == (0, 64 << 20, 80_000_000)
     assert (reduces.instances, reduces.output_ratio) == (7, 1.0)

@@ -92,22 +92,22 @@ class Harness:
 
     # What the application receives
 
-    def granted(self, *what: Any) -> None:
+    def on_units_granted(self, *what: Any) -> None:
         self.received.append(("granted", *what))
 
-    def taken_back(self, *what: Any) -> None:
+    def on_units_revoked(self, *what: Any) -> None:
         self.received.append(("taken_back", *what))
 
-    def lost(self, *what: Any) -> None:
+    def on_machine_lost(self, *what: Any) -> None:
         self.received.append(("lost", *what))
 
-    def disabled(self, *what: Any) -> None:
+    def on_machine_disabled(self, *what: Any) -> None:
         self.received.append(("disabled", *what))
 
-    def enabled(self, *what: Any) -> None:
+    def on_machine_enabled(self, *what: Any) -> None:
         self.received.append(("enabled", *what))
 
-    def restored(self, *what: Any) -> None:
+    def on_holdings_restored(self, *what: Any) -> None:
         self.received.append(("restored", *what))
 
 
@@ -146,7 +146,7 @@ def test_grants_count_once_and_in_order(harness: Harness):
     assert harness.grant(1, (1, "r0/m1", 2)) == Ack(1)
     assert harness.grant(1, (1, "r0/m1", 2)) == Ack(1)
     assert harness.received[1:] == [("granted", 1, "r0/m1", 2)]
-    assert harness.link.wanted(1) == 3
+    assert harness.link.count_wanted(1) == 3
     # One that skips a number makes it send everything.
     assert harness.grant(3, (1, "r0/m0", 1)) == Ack(1, resync=True)
     register = harness.sent[-1]
@@ -180,7 +180,7 @@ def test_a_wish_taken_back_that_crossed_its_grant_is_levelled_at_both_ends(harne
     harness.link.want(1, -3)
     harness.run()
     harness.grant(1, (1, "r0/m1", 3))
-    assert harness.link.wanted(1) == 0
+    assert harness.link.count_wanted(1) == 0
     # The FuxiMaster's count stood at -3: it learns of 3.
     assert [message.changes[0].wanted for message in harness.sent if isinstance(message, Demand)] == [3, -3, 3]
 

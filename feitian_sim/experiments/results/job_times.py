@@ -72,9 +72,9 @@ def measure_job_durations(tables: Tables) -> JobDurations:
     # A run without jobs does not import Fuxi.
     if not tables.count("fuxi.job_sent") and not tables.count("fuxi.app_submitted"):
         return JobDurations(succeeded_s={}, unfinished_s={})
-    from feitian_sim.fuxi.job.metrics import measure_completions, open_jobs
+    from feitian_sim.fuxi.job.metrics import list_open_jobs, measure_completions
 
-    ages_s = {job: tables.duration_s - submitted_s for job, submitted_s in open_jobs(tables).items()}
+    ages_s = {job: tables.duration_s - submitted_s for job, submitted_s in list_open_jobs(tables).items()}
     return JobDurations(succeeded_s=measure_completions(tables), unfinished_s=ages_s)
 
 

@@ -21,7 +21,7 @@ class MachineCalls:
         # How often each machine was lost.
         self._lost: dict[str, int] = {}
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         """Stop retrying calls to a machine that is lost, and ignore their answers."""
         self._lost[machine] = self._lost.get(machine, 0) + 1
 
@@ -42,16 +42,16 @@ class MachineCalls:
     def _call(self, machine: str, address: str, message: object, received: Callable[[Any], object] | None = None) -> None:
         losses = self._lost.get(machine, 0)
 
-        def again() -> None:
+        def retry() -> None:
             if self._lost.get(machine, 0) == losses:
                 self._call(machine, address, message, received)
 
-        def answered(reply: object) -> None:
+        def on_reply(reply: object) -> None:
             # The FuxiMaster has taken back all that a lost machine reports.
             if received is not None and self._lost.get(machine, 0) == losses:
                 received(reply)
 
-        def failed(_: CallError) -> None:
-            self._host.owner.call_later(self._host.config.retry, again)
+        def on_error(_: CallError) -> None:
+            self._host.owner.call_later(self._host.config.retry, retry)
 
-        self._host.endpoint.call(address, message, self._host.config.call, answered, failed)
+        self._host.endpoint.call(address, message, self._host.config.call, on_reply, on_error)

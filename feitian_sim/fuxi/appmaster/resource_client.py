@@ -43,18 +43,18 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 class AppEvents(Protocol):
     """The events that an application master learns from the FuxiMaster."""
 
-    def granted(self, unit: int, machine: str, count: int) -> None:
+    def on_units_granted(self, unit: int, machine: str, count: int) -> None:
         """Handle a grant: ``count`` more workers of ``unit`` may run on ``machine``."""
         ...
 
-    def taken_back(self, unit: int, machine: str, count: int) -> None:
+    def on_units_revoked(self, unit: int, machine: str, count: int) -> None:
         """Handle a revocation: ``count`` workers of ``unit`` must stop on ``machine``.
 
         After the grace period, the Tubo kills any that are still running.
         """
         ...
 
-    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
+    def on_reclaim_requested(self, unit: int, machine: str, count: int) -> None:
         """Handle soft preemption: stop ``count`` workers as their task instances finish, and return their resources.
 
         The FuxiMaster requests this when other applications have less than their fair share. There is no deadline. A
@@ -62,19 +62,19 @@ class AppEvents(Protocol):
         """
         ...
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         """Handle the loss of ``machine`` and of every process and output on it; the application may have had none."""
         ...
 
-    def disabled(self, machine: str) -> None:
+    def on_machine_disabled(self, machine: str) -> None:
         """Handle a disabled machine: it gets no new grants, but its workers may keep running."""
         ...
 
-    def enabled(self, machine: str) -> None:
+    def on_machine_enabled(self, machine: str) -> None:
         """Handle a re-enabled machine: resources may be granted on it again."""
         ...
 
-    def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
+    def on_holdings_restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
         """Receive, at first registration, the resource units held by this application's previous master."""
         ...
 
@@ -101,9 +101,9 @@ class _Unit:
         self.wanted = 0
         self.preferences: dict[tuple[Any, str], int] = {}
         self.avoid: tuple[str, ...] | None = None
-        self.forget()
+        self.mark_sent()
 
-    def forget(self) -> None:
+    def mark_sent(self) -> None:
         """Mark all changes as sent."""
         self.changed_wanted = 0
         self.changes: dict[tuple[Any, str], int] = {}
@@ -120,7 +120,7 @@ class _Unit:
         if avoid is not None:
             self.avoid, self.avoid_sent = avoid, False
 
-    def granted(self, machine: str, count: int) -> None:
+    def subtract_grant(self, machine: str, count: int) -> None:
         """Subtract granted units from the request, and from the preferences for that machine and rack."""
         self.wanted -= count
         for key in (("machine", machine), ("rack", machine.partition("/")[0])):
@@ -135,13 +135,13 @@ class _Unit:
         preferences = tuple(Preference(level, name, count) for (level, name), count in self.changes.items() if count)
         avoid = None if self.avoid_sent else self.avoid
         demand = UnitDemand(unit, self.changed_wanted, self.vector, self.priority, preferences, avoid, self.gang)
-        self.forget()
+        self.mark_sent()
         return demand
 
-    def total(self, unit: int) -> UnitDemand:
+    def take_total(self, unit: int) -> UnitDemand:
         """Return the full request, and mark all changes as sent."""
         preferences = tuple(Preference(level, name, count) for (level, name), count in self.preferences.items())
-        self.forget()
+        self.mark_sent()
         return UnitDemand(unit, self.wanted, self.vector, self.priority, preferences, self.avoid, self.gang)
 
 
@@ -195,8 +195,8 @@ class ResourceClient:
         self.on_registered: list[Callable[[], object]] = []
         #: Called with each machine that may run workers which the application does not know.
         self.on_unclaimed: list[Callable[[str], object]] = []
-        endpoint.serve(Granted, self._granted, NOTIFY_APPLICATION)
-        self._finder = LeaderFinder(endpoint, directory, self._moved)
+        endpoint.serve(Granted, self._on_granted, NOTIFY_APPLICATION)
+        self._finder = LeaderFinder(endpoint, directory, self._on_leader_changed)
         self._register()
 
     # Requests of the application
@@ -216,7 +216,7 @@ class ResourceClient:
         """Machines that the FuxiMaster has disabled, and on which it grants no resources."""
         return tuple(self._disabled)
 
-    def wanted(self, unit: int) -> int:
+    def count_wanted(self, unit: int) -> int:
         """Return how many resource units of type ``unit`` are requested but not yet granted."""
         known = self._units.get(unit)
         return known.wanted if known is not None else 0
@@ -252,11 +252,11 @@ class ResourceClient:
         self._progress, self._has_progress = progress, True
         self._flush_soon()
 
-    def given_back(self, unit: int, machine: str, count: int) -> None:
+    def record_release(self, unit: int, machine: str, count: int) -> None:
         """Remove from ``holdings`` the resource units whose workers have exited or were stopped.
 
         Call this for workers that the application stops through the Tubo, and for workers that the Tubo reports as gone.
-        Do not call it for revoked units: they are already subtracted when :meth:`AppEvents.taken_back` is called.
+        Do not call it for revoked units: they are already subtracted when :meth:`AppEvents.on_units_revoked` is called.
         """
         left = self._holdings.get((unit, machine), 0) - count
         if left > 0:
@@ -266,10 +266,10 @@ class ResourceClient:
 
     def return_unused(self, unit: int, machine: str, count: int) -> None:
         """Return granted resource units for which no worker was started; retry until the Tubo answers."""
-        self.given_back(unit, machine, count)
+        self.record_release(unit, machine, count)
         self._send_until_answered(tubo_at(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),)))
 
-    def bad_machine(self, machine: str, reason: str) -> None:
+    def report_bad_machine(self, machine: str, reason: str) -> None:
         """Report that the application has put the machine on its own blacklist."""
         self._send_until_answered("", BadMachine(self._app, machine, reason))
 
@@ -282,19 +282,19 @@ class ResourceClient:
     def _send_until_answered(self, address: str, message: object) -> None:
         """Send a message to an address, or to the FuxiMaster, and retry until it is answered."""
 
-        def failed(error: CallError) -> None:
+        def on_error(error: CallError) -> None:
             # A denied permission is permanent. After other errors the process may be starting, or a successor may answer.
             if error.kind not in ("denied", "too-large"):
                 self._endpoint.owner.call_later(self._retry_ns, self._send_until_answered, address, message)
 
         if address:
-            self._endpoint.call(address, message, self._call_ns, noop, failed)
+            self._endpoint.call(address, message, self._call_ns, noop, on_error)
         else:
-            self._finder.call(message, self._call_ns, noop, failed)
+            self._finder.call(message, self._call_ns, noop, on_error)
 
     # Registering
 
-    def _moved(self, _: str) -> None:
+    def _on_leader_changed(self, _: str) -> None:
         """Re-register after a failover: the new FuxiMaster does not know this application's requests."""
         self._registered = False
         self._in_flight = None
@@ -310,7 +310,7 @@ class ResourceClient:
         self._in_flight = None
         self._dirty.clear()
         self._has_progress = False
-        demands = tuple(known.total(unit) for unit, known in self._units.items())
+        demands = tuple(known.take_total(unit) for unit, known in self._units.items())
         holdings = tuple(Holding(unit, machine, count) for (unit, machine), count in self._holdings.items())
         message = Register(
             self._app,
@@ -323,16 +323,16 @@ class ResourceClient:
             seq=self._sent,
             progress=self._progress,
         )
-        self._finder.call(message, self._call_ns, self._now_registered, self._not_registered)
+        self._finder.call(message, self._call_ns, self._on_registered, self._on_registration_failed)
 
-    def _not_registered(self, _: CallError) -> None:
+    def _on_registration_failed(self, _: CallError) -> None:
         self._registering = False
         self._registration_retry = self._endpoint.owner.timer(self._retry_ns, self._register)
 
-    def _now_registered(self, reply: Registered) -> None:
+    def _on_registered(self, reply: Registered) -> None:
         self._registering = False
         if reply.epoch < self.epoch:
-            self._not_registered(CallError("remote", self._finder.address, "a deposed FuxiMaster"))
+            self._on_registration_failed(CallError("remote", self._finder.address, "a deposed FuxiMaster"))
             return
         if reply.epoch > self.epoch:
             self.epoch, self._sent, self._received = reply.epoch, 0, reply.settled
@@ -343,12 +343,12 @@ class ResourceClient:
                 (holding.unit, holding.machine): holding.count for holding in reply.holdings if holding.unit
             }
             for machine in reply.lost:
-                self._events.lost(machine)
-            self._events.restored(dict(self._holdings))
+                self._events.on_machine_lost(machine)
+            self._events.on_holdings_restored(dict(self._holdings))
         for machine in [name for name in self._disabled if name not in reply.disabled]:
-            self._may_use_again(machine)
+            self._enable_machine(machine)
         for machine in reply.disabled:
-            self._may_not_use(machine)
+            self._disable_machine(machine)
         if not first:
             for callback in self.on_registered:
                 callback()
@@ -377,12 +377,12 @@ class ResourceClient:
         if demand is not self._in_flight:
             return
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             self._endpoint.owner.call_later(self._retry_ns, self._send_demand, demand)
 
-        self._finder.call(demand, self._call_ns, lambda reply: self._received_demand(demand, reply), failed)
+        self._finder.call(demand, self._call_ns, lambda reply: self._on_demand_acknowledged(demand, reply), on_error)
 
-    def _received_demand(self, demand: Demand, reply: Ack) -> None:
+    def _on_demand_acknowledged(self, demand: Demand, reply: Ack) -> None:
         if demand is not self._in_flight:
             return
         self._in_flight = None
@@ -393,7 +393,7 @@ class ResourceClient:
 
     # Grants
 
-    def _granted(self, call: IncomingCall) -> None:
+    def _on_granted(self, call: IncomingCall) -> None:
         message: Granted = call.message
         if message.epoch < self.epoch or (message.epoch == self.epoch and message.seq <= self._received):
             # From a FuxiMaster that does not know yet that it is deposed, or a repeated message.
@@ -406,43 +406,43 @@ class ResourceClient:
         else:
             self._received = message.seq
             call.reply(Ack(self.epoch))
-            self._take(message)
+            self._apply_grants(message)
 
-    def _may_not_use(self, machine: str) -> None:
+    def _disable_machine(self, machine: str) -> None:
         self._disabled[machine] = None
-        self._events.disabled(machine)
+        self._events.on_machine_disabled(machine)
 
-    def _may_use_again(self, machine: str) -> None:
+    def _enable_machine(self, machine: str) -> None:
         if self._disabled.pop(machine, machine) is None:
-            self._events.enabled(machine)
+            self._events.on_machine_enabled(machine)
 
-    def _take(self, message: Granted) -> None:
+    def _apply_grants(self, message: Granted) -> None:
         events = self._events
         for machine in message.lost:
             for key in [key for key in self._holdings if key[1] == machine]:
                 del self._holdings[key]
-            events.lost(machine)
+            events.on_machine_lost(machine)
         for machine in message.unclaimed:
             for callback in self.on_unclaimed:
                 callback(machine)
         for machine in message.disabled:
-            self._may_not_use(machine)
+            self._disable_machine(machine)
         for machine in message.enabled:
-            self._may_use_again(machine)
+            self._enable_machine(machine)
         for grant in message.grants:
             if grant.count < 0:
-                self.given_back(grant.unit, grant.machine, -grant.count)
-                events.taken_back(grant.unit, grant.machine, -grant.count)
+                self.record_release(grant.unit, grant.machine, -grant.count)
+                events.on_units_revoked(grant.unit, grant.machine, -grant.count)
                 continue
             key = (grant.unit, grant.machine)
             self._holdings[key] = self._holdings.get(key, 0) + grant.count
             known = self._units.get(grant.unit)
             if known is not None:
-                known.granted(grant.machine, grant.count)
+                known.subtract_grant(grant.machine, grant.count)
                 if known.gang is not None:
                     known.gang = Gang(known.gang.estimate_ns, self._sim.now)
                 if known.wanted < 0:
                     self.want(grant.unit, -known.wanted)
-            events.granted(grant.unit, grant.machine, grant.count)
+            events.on_units_granted(grant.unit, grant.machine, grant.count)
         for grant in message.requested:
-            events.reclaim_requested(grant.unit, grant.machine, grant.count)
+            events.on_reclaim_requested(grant.unit, grant.machine, grant.count)

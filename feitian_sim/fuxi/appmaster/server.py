@@ -65,8 +65,8 @@ class AppMasterServer(ABC):
             sim=host.sim, owner=host.owner, config=host.config, clear=partial(self.update_core, "clear_blacklist")
         )
         self.calls = calls
-        host.endpoint.serve(WorkersReady, self._workers_ready, NOTIFY_APPLICATION)
-        host.endpoint.serve(WorkersGone, self._workers_gone, NOTIFY_APPLICATION)
+        host.endpoint.serve(WorkersReady, self._on_workers_ready, NOTIFY_APPLICATION)
+        host.endpoint.serve(WorkersGone, self._on_workers_gone, NOTIFY_APPLICATION)
         self.link = ResourceClient(
             host.sim,
             host.endpoint,
@@ -91,7 +91,7 @@ class AppMasterServer(ABC):
         """Create the state machine (``core``) once all its inputs are known."""
 
     @abstractmethod
-    def _act(self) -> None:
+    def _execute_effects(self) -> None:
         """Execute the state machine's decisions."""
 
     @abstractmethod
@@ -106,11 +106,11 @@ class AppMasterServer(ABC):
     def _reconcile_workers(self) -> None:
         """Query all machines for their workers: exits during a FuxiMaster outage are not reported."""
 
-    def _place(self, machine: str) -> Any:
+    def _get_place(self, machine: str) -> Any:
         """Convert a machine name to the identifier that the state machine uses."""
         return machine
 
-    def _machine(self, place: Any) -> str:
+    def _get_machine_name(self, place: Any) -> str:
         """Convert the state machine's identifier for a machine to the machine's name."""
         name: str = place
         return name
@@ -122,11 +122,11 @@ class AppMasterServer(ABC):
         assert self._held is not None, "the master has registered"
         self._requested = dict.fromkeys(machine for _, machine in self._held)
         for machine in list(self._requested):
-            self.calls.query(machine, partial(self._recovered, machine))
+            self.calls.query(machine, partial(self._on_recovery_reply, machine))
         self._owner.call_later(self._adopt_ns, self._finish_recovery)
         self._finish_if_all_answered()
 
-    def _recovered(self, machine: str, reply: WorkerList) -> None:
+    def _on_recovery_reply(self, machine: str, reply: WorkerList) -> None:
         self._requested.pop(machine, None)
         self._adopt(machine, reply)
         self._prober.schedule()
@@ -142,7 +142,7 @@ class AppMasterServer(ABC):
             self.update_core("finish_recovery")
             # The workers of an earlier attempt on disabled machines are known only now.
             for machine in self.link.disabled:
-                self.disabled(machine)
+                self.on_machine_disabled(machine)
 
     def _find_orphans(self, machine: str) -> None:
         if self.core is None or self.core.is_held:
@@ -160,62 +160,62 @@ class AppMasterServer(ABC):
 
     # From the FuxiMaster
 
-    def restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
+    def on_holdings_restored(self, holdings: Mapping[tuple[int, str], int]) -> None:
         """Record the resource units that the previous master held, and continue startup."""
         self._held = dict(holdings)
         self._advance()
 
-    def granted(self, unit: int, machine: str, count: int) -> None:
+    def on_units_granted(self, unit: int, machine: str, count: int) -> None:
         """Notify the state machine that ``count`` more resource units were granted on ``machine``."""
-        self.update_core("granted", unit - 1, self._place(machine), count)
+        self.update_core("on_units_granted", unit - 1, self._get_place(machine), count)
 
-    def taken_back(self, unit: int, machine: str, count: int) -> None:
+    def on_units_revoked(self, unit: int, machine: str, count: int) -> None:
         """Notify the state machine that ``count`` resource units were revoked on ``machine``."""
-        self.update_core("taken_back", unit - 1, self._place(machine), count)
+        self.update_core("on_units_revoked", unit - 1, self._get_place(machine), count)
 
-    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
+    def on_reclaim_requested(self, unit: int, machine: str, count: int) -> None:
         """Have the state machine release ``count`` resource units on ``machine`` without losing work."""
         if self.core is None:
             # The workers of an earlier attempt are not known yet.
-            self._owner.call_later(self._host.config.retry, self.reclaim_requested, unit, machine, count)
+            self._owner.call_later(self._host.config.retry, self.on_reclaim_requested, unit, machine, count)
             return
-        self.update_core("reclaim_requested", unit - 1, self._place(machine), count)
+        self.update_core("on_reclaim_requested", unit - 1, self._get_place(machine), count)
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         """Handle a down or unreachable machine: drop its resources and calls, and notify the state machine."""
         if self._held is not None:
             self._held = {key: count for key, count in self._held.items() if key[1] != machine}
-        self.calls.lost(machine)
-        self.update_core("lost", self._place(machine))
+        self.calls.on_machine_lost(machine)
+        self.update_core("on_machine_lost", self._get_place(machine))
         if machine in self._requested:
             del self._requested[machine]
             self._finish_if_all_answered()
 
-    def disabled(self, machine: str) -> None:
+    def on_machine_disabled(self, machine: str) -> None:
         """Notify the state machine that no new resources will be granted on ``machine``."""
-        self.update_core("disabled", self._place(machine))
+        self.update_core("on_machine_disabled", self._get_place(machine))
 
-    def enabled(self, machine: str) -> None:
+    def on_machine_enabled(self, machine: str) -> None:
         """Notify the state machine that a disabled machine may be used again."""
-        self.update_core("enabled", self._place(machine))
+        self.update_core("on_machine_enabled", self._get_place(machine))
 
     # From Tubos and workers
 
-    def _workers_ready(self, call: IncomingCall) -> None:
+    def _on_workers_ready(self, call: IncomingCall) -> None:
         message: WorkersReady = call.message
         call.reply(Ack(self.link.epoch))
-        self.update_core("workers_ready", self._place(message.machine), message.unit - 1, message.workers)
+        self.update_core("on_workers_ready", self._get_place(message.machine), message.unit - 1, message.workers)
         if self.core is not None and not self.core.is_held and not self.core.is_over:
             # A request to start a worker can reach a machine after its loss and reboot. That worker would never get
             # work, and would occupy the resources of its successor.
             self._stop_unknown(message.machine, message.workers)
 
-    def _workers_gone(self, call: IncomingCall) -> None:
+    def _on_workers_gone(self, call: IncomingCall) -> None:
         message: WorkersGone = call.message
         call.reply(Ack(self.link.epoch))
         if message.unused:
-            self.link.given_back(message.unit, message.machine, message.unused)
-        self.update_core("workers_gone", self._place(message.machine), message.workers, message.reason)
+            self.link.record_release(message.unit, message.machine, message.unused)
+        self.update_core("on_workers_gone", self._get_place(message.machine), message.workers, message.reason)
 
     # Probes
 
@@ -223,12 +223,12 @@ class AppMasterServer(ABC):
         """Yield the worker runtime of each machine on which the application has workers."""
         workers = self.core.pool.workers.values() if self.core is not None and not self.core.is_over else ()
         for place in dict.fromkeys(worker.machine for worker in workers):
-            machine = self._machine(place)
+            machine = self._get_machine_name(place)
             yield ProbeTarget(self._app, machine, workers_at(machine), is_master=False)
 
     def _give_up_workers(self, runtime: ProbeTarget) -> None:
         self._blacklist_backoff.record_timeout()
-        self.update_core("give_up_workers", self._place(runtime.machine))
+        self.update_core("give_up_workers", self._get_place(runtime.machine))
 
     # The core
 
@@ -239,22 +239,22 @@ class AppMasterServer(ABC):
         """
         if self.core is not None and not self.core.is_over:
             getattr(self.core, method)(*args, self._clock.monotonic_ns)
-            self._act()
+            self._execute_effects()
             self._prober.schedule()
             self._blacklist_backoff.update(is_blocked=self.core.is_blocked_by_blacklist)
 
     def _return_units(self, effects: WorkerEffects[Any]) -> None:
         """Stop the workers listed in ``effects``, and release their resource units."""
         for (place, number), workers in effects.stops.items():
-            machine = self._machine(place)
+            machine = self._get_machine_name(place)
             self.calls.stop(machine, workers)
-            self.link.given_back(number + 1, machine, len(workers))
+            self.link.record_release(number + 1, machine, len(workers))
         for place, workers in effects.revoked.items():
-            self.calls.stop(self._machine(place), workers)
+            self.calls.stop(self._get_machine_name(place), workers)
         for (place, number), count in effects.gone.items():
-            self.link.given_back(number + 1, self._machine(place), count)
+            self.link.record_release(number + 1, self._get_machine_name(place), count)
         for (place, number), count in effects.unused.items():
-            self.link.return_unused(number + 1, self._machine(place), count)
+            self.link.return_unused(number + 1, self._get_machine_name(place), count)
 
     def _wake_at(self, check_ns: int | None) -> None:
         """Schedule the state machine to wake by ``check_ns`` on the monotonic clock; do nothing if None."""

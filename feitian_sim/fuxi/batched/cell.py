@@ -142,13 +142,13 @@ class BatchedFuxi:
             moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
             assert not moves, "no job has been submitted yet"
             machine.free_memory.reserved_bytes = config.resources.reserved_memory
-            machine.occupied.append(partial(self._occupied, machine.index))
+            machine.occupied.append(partial(self._measure_occupancy, machine.index))
         if leader.account is not None:
             master = Daemon(leader, f"{MASTER_ROLE}@{leader.name}", MASTER_ROLE, noop)
             master.export("fuxi.instances_waiting_count", self._count_wanted)
             master.start()
         sim.emit(MasterReady(leader.name, 1, 0, len(hardware)))
-        context.applications[WORKER_ROLE] = self._machines_with_workers
+        context.applications[WORKER_ROLE] = self._list_worker_machines
         sim.probes.append(self._sample)
         sim.final_probes += (self._emit_open, self._omissions.emit)
 
@@ -230,7 +230,7 @@ class BatchedFuxi:
         kill_ns = self._kill.draw(app, unit) if has_process else 0
         incarnations = self.machines.incarnations
         before = [incarnations[machine] for machine, _ in places]
-        self.sim.call_later(kill_ns, self._exited, app, unit, vector, places, before, count)
+        self.sim.call_later(kill_ns, self._on_processes_exited, app, unit, vector, places, before, count)
 
     def draw_start_ns(self, app: str, task: TaskPlan, worker: int) -> int:
         """Return the time that a worker takes to start on a healthy machine."""
@@ -285,12 +285,12 @@ class BatchedFuxi:
         self.sim.emit(MasterPlaced(job.plan.name))
         start_ns = self._master_start.draw(job.plan.name, 0)
         if machine is None:
-            self.sim.call_later(start_ns, self._master_up, job)
+            self.sim.call_later(start_ns, self._on_master_up, job)
         else:
-            report = (machine, self.machines.incarnations[machine], self._master_up, job)
+            report = (machine, self.machines.incarnations[machine], self._on_master_up, job)
             self._hardware[machine].cpu.delay(start_ns, None, self.machines.report, *report)
 
-    def _master_up(self, job: _Job) -> None:
+    def _on_master_up(self, job: _Job) -> None:
         name = job.plan.name
         if name not in self._jobs:
             return
@@ -320,7 +320,7 @@ class BatchedFuxi:
                 return
         job.runner.start()
 
-    def _master_lost(self, job: _Job) -> None:
+    def _on_master_lost(self, job: _Job) -> None:
         assert job.machine is not None, "only a master with a place can be lost"
         self.sim.emit(AppMasterEnded(job.plan.name, self.names[job.machine], job.attempt, "machine-lost"))
         job.machine = None
@@ -359,12 +359,12 @@ class BatchedFuxi:
                 raise AssertionError(f"{move.app} has workers before it has a master")
             elif move.reason == "granted":
                 runner = self._expand(job) if move.machine in irregular else job.runner
-                runner.granted(move.unit - 1, move.machine, move.count)
+                runner.on_units_granted(move.unit - 1, move.machine, move.count)
             elif move.reason == "fairness":
-                job.runner.reclaim_requested(move.unit - 1, move.machine, -move.count)
+                job.runner.on_reclaim_requested(move.unit - 1, move.machine, -move.count)
             else:
                 self.sim.emit(UnitsRevoked(move.app, -move.count, move.reason))
-                self._expand(job).core.taken_back(move.unit - 1, move.machine, -move.count, self.sim.now)
+                self._expand(job).core.on_units_revoked(move.unit - 1, move.machine, -move.count, self.sim.now)
             jobs[job] = None
             if self.storage is not None:
                 self._hardware[move.machine].free_memory.reclaim()
@@ -375,7 +375,9 @@ class BatchedFuxi:
                 job.runner.flush()
         self._arm()
 
-    def _exited(self, app: str, unit: int, vector: Vector, places: Places, incarnations: list[int], count: int) -> None:
+    def _on_processes_exited(
+        self, app: str, unit: int, vector: Vector, places: Places, incarnations: list[int], count: int
+    ) -> None:
         self._measure()
         for dimension, amount in enumerate(vector):
             self._ending[dimension] -= amount * count
@@ -402,7 +404,7 @@ class BatchedFuxi:
         due_ns = scheduler.next_wait_ns
         if due_ns is not None and (self._waited_ns is None or max(due_ns, sim.now) < self._waited_ns):
             self._waited_ns = max(due_ns, sim.now)
-            sim.call_with_priority(_LAST, self._waited_ns - sim.now, self._waited, self._waited_ns)
+            sim.call_with_priority(_LAST, self._waited_ns - sim.now, self._on_wait_expired, self._waited_ns)
         if scheduler.has_waiting:
             schedule = self.config.schedule
             if not self._is_adjusting and scheduler.may_preempt:
@@ -413,7 +415,7 @@ class BatchedFuxi:
                 sim.call_later(schedule.reclaim_every - sim.now % schedule.reclaim_every, self._reclaim)
         self._usage.check_quotas(scheduler)
 
-    def _waited(self, due_ns: int) -> None:
+    def _on_wait_expired(self, due_ns: int) -> None:
         if due_ns == self._waited_ns:
             self._waited_ns = None
             self._measure()
@@ -435,21 +437,21 @@ class BatchedFuxi:
         apps = dict.fromkeys(app for app, *_ in self._scheduler.on_machine(machine))
         return [self._jobs[app] for app in apps if app in self._jobs]
 
-    def disturbed(self, machine: int) -> None:
+    def on_machine_disturbed(self, machine: int) -> None:
         """See :class:`MachineEvents`."""
         self._measure()
         is_silent = self.machines.is_silent(machine)
         if not self._hardware[machine].up or not is_silent:
             self._orphans.pop(machine, None)
         if is_silent:
-            self._omissions.silenced(machine)
+            self._omissions.record_silence(machine)
             if self.storage is not None:
                 self.storage.suspect(machine)
         self._correct_usage(machine)
         started = [job for job in self._list_jobs(machine) if job.runner is not None]
         for job in started:
             runner = self._expand(job)
-            runner.disturbed(machine)
+            runner.on_machine_disturbed(machine)
             if job.machine == machine and job.is_master_up and is_silent:
                 runner.suspend()
             elif job.machine == machine and job.is_master_up and runner.core.is_held:
@@ -457,7 +459,7 @@ class BatchedFuxi:
         self._apply((), started)
         self._sampled.get(machine, noop)()
 
-    def lost(self, machine: int) -> None:
+    def on_machine_lost(self, machine: int) -> None:
         """See :class:`MachineEvents`."""
         self._measure()
         there = self._list_jobs(machine)
@@ -466,15 +468,15 @@ class BatchedFuxi:
         with_output = [self._jobs[app] for app, runner in self._detailed.items() if runner.has_local_output]
         concerned = [job for job in dict.fromkeys([*there, *with_output]) if job.runner is not None]
         for job in concerned:
-            self._expand(job).lost(machine)
+            self._expand(job).on_machine_lost(machine)
         self._apply(self._scheduler.machine_gone(machine), concerned)
         self._correct_usage(machine)
         for job in there:
             if job.machine == machine and job.plan.name in self._jobs:
-                self._master_lost(job)
+                self._on_master_lost(job)
         self._sampled.get(machine, noop)()
 
-    def joined(self, machine: int) -> None:
+    def on_machine_joined(self, machine: int) -> None:
         """See :class:`MachineEvents`."""
         self._measure()
         self._apply(self._scheduler.machine_up(machine, self._capacities[machine]))
@@ -513,7 +515,7 @@ class BatchedFuxi:
     def _count_wanted(self) -> int:
         return sum([wanted for _, _, wanted, _ in self._scheduler.waiting()])
 
-    def _occupied(self, machine: int) -> tuple[int, int, int]:
+    def _measure_occupancy(self, machine: int) -> tuple[int, int, int]:
         used = self._scheduler.used_on(machine)
         gpu = self.config.resources.dimensions.gpu
         return (0, 0, 0) if machine in self.machines.crashed else (used[0], used[1], used[gpu] if gpu >= 0 else 0)
@@ -533,7 +535,7 @@ class BatchedFuxi:
         for wanted in shortages(self._scheduler):
             self.sim.emit(wanted)
 
-    def _machines_with_workers(self) -> dict[str, list[str]]:
+    def _list_worker_machines(self) -> dict[str, list[str]]:
         held = {app: self._scheduler.holdings(app) for app in self._jobs}
         places = {app: [self.names[machine] for unit, machine in units if unit != MASTER] for app, units in held.items()}
         return {app: names for app, names in places.items() if names}

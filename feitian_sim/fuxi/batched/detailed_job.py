@@ -17,7 +17,7 @@ from feitian_sim.fuxi.batched.uniform_job import UniformJob
 from feitian_sim.fuxi.job.attempts import AttemptHistory
 from feitian_sim.fuxi.job.checkpoints import CheckpointStore, CheckpointWriter
 from feitian_sim.fuxi.job.effects import Effects, Order
-from feitian_sim.fuxi.job.instance_sizes import sizes_of
+from feitian_sim.fuxi.job.instance_sizes import compute_sizes
 from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_facts import JobRecorder
 from feitian_sim.fuxi.job.job_master import JobMaster
@@ -70,7 +70,7 @@ class DetailedJob:
         self._storage = storage = cell.storage if moves_data(plan) else None
         splits = [() if storage is None else storage.list_splits(task) for task in plan.tasks]
         delays = storage is not None and cell.config.schedule.machine_wait > 0
-        self.core = JobMaster(plan, sizes_of(plan, splits, draws), cell.job_config, cell.racks, delays=delays)
+        self.core = JobMaster(plan, compute_sizes(plan, splits, draws), cell.job_config, cell.racks, delays=delays)
         if storage is not None:
             self._builder = WorkBuilder(
                 plan.name, self.core, storage.shuffles, contents={}, call_ns=0, draws=self._failures
@@ -105,7 +105,7 @@ class DetailedJob:
     def start(self) -> None:
         """Start a job that has not run before."""
         self.core.start(self._sim.now)
-        self._record.started()
+        self._record.emit_started()
         self.flush()
 
     def take_over(self, job: UniformJob) -> None:
@@ -144,27 +144,27 @@ class DetailedJob:
         core.finish_recovery(now_ns)
         for before in job.tasks:
             for machine, count in before.granted:
-                self.granted(before.number, machine, count)
+                self.on_units_granted(before.number, machine, count)
             for machine, count in before.to_return.items():
-                self.reclaim_requested(before.number, machine, count)
+                self.on_reclaim_requested(before.number, machine, count)
 
     # From the cell; it calls ``flush`` afterwards
 
-    def granted(self, number: int, machine: int, count: int) -> None:
+    def on_units_granted(self, number: int, machine: int, count: int) -> None:
         """Pass a grant to the JobMaster."""
         self._wanted[number] -= count
         preferred = self._preferred[number]
         if machine in preferred:
             preferred[machine] = max(0, preferred[machine] - count)
-        self.core.granted(number, machine, count, self._sim.now)
+        self.core.on_units_granted(number, machine, count, self._sim.now)
 
-    def reclaim_requested(self, number: int, machine: int, count: int) -> None:
+    def on_reclaim_requested(self, number: int, machine: int, count: int) -> None:
         """Pass a request to give workers back to the JobMaster."""
-        self.core.reclaim_requested(number, machine, count, self._sim.now)
+        self.core.on_reclaim_requested(number, machine, count, self._sim.now)
 
-    def disturbed(self, machine: int) -> None:
+    def on_machine_disturbed(self, machine: int) -> None:
         """Continue the computations on a machine at its present speed, or end them if it has crashed."""
-        for worker in self.core.pool.on(machine):
+        for worker in self.core.pool.list_workers_on(machine):
             run = self._runs.get(worker.number)
             if run is not None and run.work:
                 self._stop_computing(run)
@@ -172,12 +172,12 @@ class DetailedJob:
             if run is not None and run.data is not None and machine in self._machines.crashed:
                 run.data.cancel()
 
-    def lost(self, machine: int) -> None:
+    def on_machine_lost(self, machine: int) -> None:
         """Pass the loss of a machine to the JobMaster."""
-        for worker in self.core.pool.on(machine):
+        for worker in self.core.pool.list_workers_on(machine):
             self._forget(worker.number)
         self._results.pop(machine, None)
-        self.core.lost(machine, self._sim.now)
+        self.core.on_machine_lost(machine, self._sim.now)
 
     def suspend(self) -> None:
         """The master has died or is cut off: workers finish their instances, and get no others."""
@@ -200,14 +200,14 @@ class DetailedJob:
         """Stop all workers of a job that has ended."""
         self._is_stopped = True
         if not self.core.is_over:
-            self._record.stopped(self._scheduled, 0)
+            self._record.emit_stopped(self._scheduled, 0)
         for worker in list(self.core.pool.workers.values()):
             self.core.pool.stop(worker)
         self._stop_workers(self.core.take_effects())
 
     def emit_open(self) -> None:
         """Emit the progress of a job that is unfinished at the end of the run."""
-        self._record.open(self._scheduled, 0)
+        self._record.emit_open(self._scheduled, 0)
 
     # The JobMaster's decisions
 
@@ -224,9 +224,9 @@ class DetailedJob:
             self._saved_ns = now_ns
             self._snapshots += 1
             commits.seal()
-            core.saved(now_ns)
+            core.on_snapshot_saved(now_ns)
         effects = core.take_effects()
-        self._record.effects(effects)
+        self._record.record_effects(effects)
         if effects.changes_workers:
             self._start_workers(effects)
             self._stop_workers(effects)
@@ -243,15 +243,15 @@ class DetailedJob:
             ok, reason = effects.ended
             if ok and self._storage is not None:
                 self._storage.commit(self._plan.name, core.tasks)
-            self._record.ended(ok, reason, self._snapshots)
+            self._record.emit_ended(ok, reason, self._snapshots)
             cell.end(self._plan.name, ok, reason)
             return
-        wake_ns = core.next_check_ns(now_ns)
+        wake_ns = core.plan_next_check(now_ns)
         if wake_ns is not None and wake_ns != self._wake_ns:
             self._wake_ns = wake_ns
             self._sim.call_at(max(wake_ns, now_ns), self._wake, wake_ns)
         if cell.needs_progress and (effects.wants or effects.committed):
-            cell.report(self._plan.name, core.progress())
+            cell.report(self._plan.name, core.describe_progress())
         if effects.wants:
             self._request(effects)
 
@@ -276,7 +276,7 @@ class DetailedJob:
             task = self.core.tasks[number]
             changed = [machine for want in effects.wants if want.task == number for machine in want.preferences]
             preferences = tuple(self._update_preferences(number, changed)) if changed else ()
-            demands.append(task.plan.demand(number + 1, task.requested - self._wanted[number], avoid, preferences))
+            demands.append(task.plan.build_demand(number + 1, task.requested - self._wanted[number], avoid, preferences))
             self._wanted[number] = task.requested
         self._cell.request(self._plan.name, demands)
 
@@ -299,7 +299,7 @@ class DetailedJob:
                 start_ns = self._cell.draw_start_ns(self._plan.name, self._plan.tasks[number], worker)
                 together.setdefault(start_ns, []).append(worker)
             for start_ns, some in together.items():
-                report = (machine, machines.incarnations[machine], self._ready, machine, number, some)
+                report = (machine, machines.incarnations[machine], self._on_workers_ready, machine, number, some)
                 machines.hardware[machine].cpu.delay(start_ns, None, machines.report, *report)
 
     def _stop_workers(self, effects: Effects) -> None:
@@ -336,10 +336,10 @@ class DetailedJob:
 
     # The workers
 
-    def _ready(self, machine: int, number: int, workers: list[int]) -> None:
+    def _on_workers_ready(self, machine: int, number: int, workers: list[int]) -> None:
         if not self._is_stopped:
-            self._record.ready(workers)
-            self.core.workers_ready(machine, number, workers, self._sim.now)
+            self._record.record_ready(workers)
+            self.core.on_workers_ready(machine, number, workers, self._sim.now)
             self.flush()
 
     def _dispatch(self, orders: list[Order]) -> None:
@@ -363,7 +363,7 @@ class DetailedJob:
             if self._storage is None:
                 self._read(run)
             elif order.machine not in self._machines.crashed:
-                work = self._builder.work(order, checkpoints)
+                work = self._builder.build(order, checkpoints)
                 run.data = InstanceData(self._storage, self, work, self._machines.hardware[order.machine])
                 run.data.read(partial(self._end_read, run))
 
@@ -373,7 +373,7 @@ class DetailedJob:
         if core.is_held or self._machines.is_silent(machine):
             return None
         for source in request.gone:
-            core.output_lost(self._plan.tasks[request.task].edges[request.edge].source, source, self._sim.now)
+            core.on_output_lost(self._plan.tasks[request.task].edges[request.edge].source, source, self._sim.now)
         reply = self._builder.answer(request)
         if request.gone:
             core.wake(self._sim.now)
@@ -406,7 +406,7 @@ class DetailedJob:
             run.pace = self._machines.hardware[machine].slow_factor
             run.work = self._cell.start_work(self._plan.name, machine, self._plan.tasks[run.order.task].vector[0])
             self._sim.call_later(
-                run.left_ns if run.pace == 1 else int(run.left_ns * run.pace), self._computed, run, run.work
+                run.left_ns if run.pace == 1 else int(run.left_ns * run.pace), self._on_computed, run, run.work
             )
 
     def _find_left_ns(self, run: _Run) -> int:
@@ -430,7 +430,7 @@ class DetailedJob:
         if written > bisect_right(ends_ns, duration_ns - run.left_ns):
             writer.save(written)
 
-    def _computed(self, run: _Run, work: int) -> None:
+    def _on_computed(self, run: _Run, work: int) -> None:
         if run.work != work or (self._is_plain[run.order.task] and self._advance(run)):
             return
         self._stop_computing(run)
@@ -449,15 +449,15 @@ class DetailedJob:
         worker = core.pool.workers[order.worker]
         if self._results or order.machine in self._machines.irregular or not core.advance(worker, now_ns):
             return False
-        self._record.computed(order, run.started_ns)
+        self._record.record_computed(order, run.started_ns)
         self._scheduled += 1
         run.order = Order(order.worker, order.machine, order.task, worker.instance, worker.attempt, False)
         run.started_ns = run.computes_ns = run.since_ns = now_ns
         run.left_ns = core.tasks[order.task].sizes.compute_ns.item(worker.instance)
-        self._sim.call_later(run.left_ns, self._computed, run, run.work)
+        self._sim.call_later(run.left_ns, self._on_computed, run, run.work)
         effects = core.pool.effects
         is_due = now_ns >= self._saved_ns + self._cell.job_config.snapshot_every
-        if is_due or effects.dispatches or effects.changes_workers or core.next_check_ns(now_ns) != self._wake_ns:
+        if is_due or effects.dispatches or effects.changes_workers or core.plan_next_check(now_ns) != self._wake_ns:
             self.flush()
         return True
 
@@ -492,5 +492,5 @@ class DetailedJob:
         self._results = {}
         if not self._is_stopped:
             for machine, some in results.items():
-                self.core.results(machine, some, self._sim.now)
+                self.core.on_results(machine, some, self._sim.now)
             self.flush()

@@ -17,15 +17,15 @@ import numpy as np
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.facts import JOB_INPUT, JOB_OUTPUT, JOB_SHUFFLE
-from feitian_sim.fuxi.job.inputs import NoSuchInput, cut
-from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask
+from feitian_sim.fuxi.job.inputs import NoSuchInput, cut_into_splits
+from feitian_sim.fuxi.job.instance_work import InstanceWork, pack_bits
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
-from feitian_sim.fuxi.job.output_commit import plan_commit, select_renames, staged_file, staging_directory
+from feitian_sim.fuxi.job.output_commit import format_staged_path, format_staging_directory, plan_commit, select_renames
 from feitian_sim.fuxi.job.plan import TaskPlan
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles, estimate_misses
-from feitian_sim.fuxi.job.split import Split, first_bytes
+from feitian_sim.fuxi.job.split import Split, take_first_bytes
 from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Disk
@@ -80,11 +80,11 @@ class JobStorage:
         for pattern in task.files:
             folder, _, name = pattern.rpartition("/")
             paths = self.files.match(folder, name) if "*" in name or "?" in name else [pattern]
-            own = [split for path in paths for split in cut(path, self.files.locate(path), task.split_bytes)]
+            own = [split for path in paths for split in cut_into_splits(path, self.files.locate(path), task.split_bytes)]
             if not own:
                 raise NoSuchInput(f"task {task.name} reads {pattern}, which is neither in the dataset nor a job's output")
             splits += own
-        return first_bytes(splits, task.input_bytes) if task.input_bytes else splits
+        return take_first_bytes(splits, task.input_bytes) if task.input_bytes else splits
 
     def deal(self, offer: Offer, count: int) -> Ints:
         """Return the positions of an offer's outputs in random order. They take turns as the first ``count``."""
@@ -99,13 +99,13 @@ class JobStorage:
 
     def commit(self, app: str, tasks: Sequence[TaskMaster]) -> None:
         """Make the output of a job visible whose ``tasks`` are all done (:mod:`..job.output_commit`)."""
-        staged = self.files.list_written(staging_directory(app))
+        staged = self.files.list_written(format_staging_directory(app))
         for path, final_path in select_renames(staged, plan_commit(app, tasks)).items():
             self.files.rename(path, final_path)
 
     def end(self, app: str) -> None:
         """Delete the local outputs and the staged files of a job that has ended."""
-        self.files.delete_directory(staging_directory(app))
+        self.files.delete_directory(format_staging_directory(app))
         self.outputs.end(app)
         self._decks.pop(app, None)
 
@@ -203,7 +203,7 @@ class InstanceData:
 
     def _pull(self, edge: int, reply: OutputList, done: Done) -> None:
         offer = reply.offer
-        fetches = min(self._work.task.shuffles.config.fetches, len(offer.by_machine()))
+        fetches = min(self._work.task.shuffles.config.fetches, len(offer.sum_by_machine()))
         count = min(len(offer.instances), max(_LEGS_PER_FETCH * fetches, offer.total_bytes // _LEG_BYTES))
         visits = self._plan_visits(offer, self._storage.deal(offer, count), count)
         # By machine whose outputs could not be fetched: whether it was silent.
@@ -216,7 +216,7 @@ class InstanceData:
 
         With a leg for every machine, machines need no sampling: the consumer visits each once, starting with its own.
         """
-        if count < len(offer.by_machine()):
+        if count < len(offer.sum_by_machine()):
             yield from ([order[first::count]] for first in range(count))
             return
         distances = (offer.machines[order] - self._machine.index) % len(self._storage.datacenter.machines)
@@ -246,7 +246,7 @@ class InstanceData:
             # An empty output is on no disk.
             position = next(kept.item(place) for place, size in enumerate(sizes) if size)
             source = offer.machines.item(position)
-            disk = storage.outputs.disk_of(offer.app, source, offer.task, offer.instances.item(position))
+            disk = storage.outputs.find_disk(offer.app, source, offer.task, offer.instances.item(position))
             route = network.topology.route(source, self._machine.index, position)
             if disk is None:
                 lost[source] = False
@@ -276,7 +276,7 @@ class InstanceData:
             self._start_edge(edge + 1, done)
             return
         config = self._work.task.shuffles.config
-        self._have |= bit_mask(reply.offer.instances[~np.isin(reply.offer.machines, list(lost))])
+        self._have |= pack_bits(reply.offer.instances[~np.isin(reply.offer.machines, list(lost))])
         gone = []
         for machine, is_silent in lost.items():
             timeouts = self._timeouts.pop(machine, 0) + 1
@@ -288,16 +288,16 @@ class InstanceData:
 
     def _sort(self, done: Done) -> None:
         sort = self._work.task.sort
-        if sort is None or not (spilled_bytes := sort.spilled_bytes(self._work.input_bytes)):
+        if sort is None or not (spilled_bytes := sort.count_spilled_bytes(self._work.input_bytes)):
             done("")
             return
         self._machine.free_memory.pass_through(spilled_bytes)
-        count = max(1, min(len(self._machine.disks), sort.runs(self._work.input_bytes)))
+        count = max(1, min(len(self._machine.disks), sort.count_runs(self._work.input_bytes)))
         spills = [self._spill(-(-spilled_bytes // count), sort.read_bytes) for _ in range(count)]
         self._run(spills, done, partial(done, ""))
 
     def _spill(self, size_bytes: int, read_bytes: int) -> Legs:
-        disk = self._storage.outputs.disk_for(self._machine, size_bytes)
+        disk = self._storage.outputs.choose_disk(self._machine, size_bytes)
         if disk is None:
             return "no disk of the machine has room for the sorted runs"
         for leg in (Leg(disk.write_links, size_bytes, size_bytes), Leg(disk.read_links, size_bytes, read_bytes)):
@@ -318,7 +318,7 @@ class InstanceData:
 
     def _write_file(self) -> Legs:
         work = self._work
-        path = staged_file(work.task.app, work.piece)
+        path = format_staged_path(work.task.app, work.piece)
         failure = yield from self._storage.files.write(self._machine.index, path, work.output_bytes)
         if failure:
             return f"output cannot be written: {failure}"
@@ -329,7 +329,7 @@ class InstanceData:
         work = self._work
         outputs = self._storage.outputs
         task, instance, _ = work.piece
-        disk = outputs.disk_for(self._machine, work.output_bytes)
+        disk = outputs.choose_disk(self._machine, work.output_bytes)
         if disk is None:
             return "no disk of the machine has room for the output"
         is_written = yield Leg(disk.write_links, work.output_bytes, work.output_bytes)

@@ -46,7 +46,7 @@ class Omissions:
         self.requests = self.offers = 0
         self._has_failover = False
 
-    def silenced(self, machine: int) -> None:
+    def record_silence(self, machine: int) -> None:
         """Note that a machine is down or cut off."""
         self._has_failover = self._has_failover or machine == self._leader.index
 

@@ -18,13 +18,13 @@ from feitian_sim.runtime.heartbeats import BeatTimes
 class MachineEvents(Protocol):
     """What happens to a machine, by its index."""
 
-    def disturbed(self, machine: int) -> None:
+    def on_machine_disturbed(self, machine: int) -> None:
         """Its speed has changed, or it has crashed, or it was cut off or connected again."""
 
-    def lost(self, machine: int) -> None:
+    def on_machine_lost(self, machine: int) -> None:
         """The FuxiMaster has declared it lost."""
 
-    def joined(self, machine: int) -> None:
+    def on_machine_joined(self, machine: int) -> None:
         """It has registered with the FuxiMaster, without any processes."""
 
 
@@ -112,7 +112,7 @@ class Machines:
         self._lost[index] = None
         self.incarnations[index] += 1
         self._sim.emit(MachineLost(machine.name, self._sim.now - self._last_seen_ns.pop(index)))
-        self._events.lost(index)
+        self._events.on_machine_lost(index)
         self.crashed.pop(index, None)
 
     def _return(self, machine: Machine) -> None:
@@ -126,11 +126,11 @@ class Machines:
         self._update(machine)
         if self._lost.pop(index, index) is None:
             self._sim.emit(MachineBack(machine.name))
-            self._events.joined(index)
+            self._events.on_machine_joined(index)
 
     def _update(self, machine: Machine) -> None:
         if machine.slow_factor != 1 or self.is_silent(machine.index):
             self.irregular[machine.index] = None
         else:
             self.irregular.pop(machine.index, None)
-        self._events.disturbed(machine.index)
+        self._events.on_machine_disturbed(machine.index)

@@ -25,7 +25,7 @@ from feitian_sim.fuxi.job.facts import (
 )
 from feitian_sim.fuxi.job.phase_log import Phase, PhaseLog
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
-from feitian_sim.fuxi.job.task_master import change_request, count_workers
+from feitian_sim.fuxi.job.task_master import compute_request_delta, count_workers
 from feitian_sim.fuxi.progress import JobProgress
 
 if TYPE_CHECKING:
@@ -131,17 +131,17 @@ class UniformJob:
         self._cell.instances_waiting += instances
         for task in self.tasks:
             if not task.blockers:
-                self._open(task)
+                self._start_task(task)
         self.flush()
 
-    def granted(self, number: int, machine: int, count: int) -> None:
+    def on_units_granted(self, number: int, machine: int, count: int) -> None:
         """Record a grant; :meth:`flush` starts its workers."""
         task = self.tasks[number]
         task.granted.append((machine, count))
         task.requested -= count
         self._changed[task] = None
 
-    def reclaim_requested(self, number: int, machine: int, count: int) -> None:
+    def on_reclaim_requested(self, number: int, machine: int, count: int) -> None:
         """Give ``count`` more workers back after their present instances; a negative count withdraws the request."""
         to_return = self.tasks[number].to_return
         to_return[machine] = max(0, to_return.get(machine, 0) + count)
@@ -155,13 +155,13 @@ class UniformJob:
             missing = count_workers(task.plan, task.plan.instances - task.done) - task.workers
             if task.granted:
                 missing -= self._start_workers(task, missing)
-            if delta := change_request(missing, task.requested):
+            if delta := compute_request_delta(missing, task.requested):
                 task.requested += delta
-                demands.append(task.plan.demand(task.number + 1, delta))
+                demands.append(task.plan.build_demand(task.number + 1, delta))
         if demands:
             self._cell.request(self._plan.name, demands)
 
-    def progress(self) -> JobProgress:
+    def describe_progress(self) -> JobProgress:
         """The job's remaining work, for the fairness policy."""
         sizes = [(task.plan.instances, task.plan.instances - task.done, float(task.time_ns)) for task in self.tasks]
         return self._plan.progress(sizes)
@@ -179,7 +179,7 @@ class UniformJob:
                     self.log_wave(wave, Phase.START if wave.first is None else Phase.OTHER)
         self._sim.emit(self.logs.pop(number).summarize(self._plan.name, task.plan, self._sim.now))
 
-    def _open(self, task: UniformTask) -> None:
+    def _start_task(self, task: UniformTask) -> None:
         self.logs[task.number] = PhaseLog(self._sim.now)
         after = ",".join([self._plan.tasks[edge.source].name for edge in task.plan.edges])
         self._sim.emit(TaskStarted(self._plan.name, task.plan.name, task.plan.instances, after))
@@ -262,7 +262,7 @@ class UniformJob:
             self._end(task)
         if self._left:
             if cell.needs_progress:
-                cell.report(name, self.progress())
+                cell.report(name, self.describe_progress())
             self.flush()
 
     def _finish(self, wave: Wave, size: int) -> None:
@@ -289,10 +289,10 @@ class UniformJob:
                 if edge.source == task.number:
                     other.blockers -= 1
                     if not other.blockers:
-                        self._open(other)
+                        self._start_task(other)
         self._left -= 1
         if not self._left:
-            critical_ns = plan.longest_path_ns([other.time_ns for other in self.tasks])
+            critical_ns = plan.compute_critical_path_ns([other.time_ns for other in self.tasks])
             work_ns = sum([other.done * other.time_ns for other in self.tasks])
             count = plan.instances
             ran_ns = self._sim.now - self.started_ns

@@ -12,9 +12,9 @@ from feitian_sim.fuxi.facts import AppEnded, AppStarted, AppSubmitted, QueueSamp
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.facts import JobLaunched, JobStarted
 from feitian_sim.fuxi.job.job_server import JobServer
-from feitian_sim.fuxi.job.plan import JobPlan, plan_of
+from feitian_sim.fuxi.job.plan import JobPlan, build_plan
 from feitian_sim.fuxi.job.shared import JobCell
-from feitian_sim.fuxi.job.snapshot import too_large
+from feitian_sim.fuxi.job.snapshot import check_snapshot_size
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
@@ -35,16 +35,16 @@ class JobApplication:
         self._programs = programs if programs is not None else {}
         #: The latest master of each job that has not ended.
         self.servers: dict[str, JobServer] = {}
-        datacenter.sim.facts.subscribe(AppEnded, self._ended)
+        datacenter.sim.facts.subscribe(AppEnded, self._on_app_ended)
         QueueSampling(datacenter.sim, self.servers)
 
     def start(self, host: ApplicationHost) -> None:
         """Start a JobMaster in its new process."""
-        plan = self._plan(host.start.description, host.config)
+        plan = self._build_plan(host.start.description, host.config)
         server = self.servers[host.start.app] = JobServer(host, self.cell, plan)
         server.start()
 
-    def _ended(self, _: int, fact: AppEnded) -> None:
+    def _on_app_ended(self, _: int, fact: AppEnded) -> None:
         self.servers.pop(fact.app, None)
         self.cell.checkpoints.pop(fact.app, None)
         self.cell.histories.pop(fact.app, None)
@@ -52,20 +52,21 @@ class JobApplication:
     def rejection_reason(self, description: Any, config: FuxiConfig) -> str:
         """The reason why a job cannot run in this cell; empty if it can."""
         try:
-            plan = self._plan(description, config)
+            plan = self._build_plan(description, config)
         except ScenarioError as error:
             return str(error)
         for task in plan.tasks:
             if not any(fits(task.vector, machine) for machine in self._machines):
                 return f"task {task.name}: no machine has what a worker needs"
-        return too_large([(task.instances, noted) for task, noted in zip(plan.tasks, plan.noted(), strict=True)])
+        instances = [task.instances for task in plan.tasks]
+        return check_snapshot_size(list(zip(instances, plan.count_snapshot_integers(), strict=True)))
 
-    def _plan(self, description: Any, config: FuxiConfig) -> JobPlan:
+    def _build_plan(self, description: Any, config: FuxiConfig) -> JobPlan:
         if isinstance(description, JobPlan):
             return description
         if not isinstance(description, JobDescription):
             raise ScenarioError(f"a job is a JobDescription or a JobPlan, not a {type(description).__name__}")
-        return plan_of(description, config.resources.dimensions, self._machines, programs=self._programs)
+        return build_plan(description, config.resources.dimensions, self._machines, programs=self._programs)
 
 
 class QueueSampling:
@@ -82,34 +83,34 @@ class QueueSampling:
         self._running: dict[str, None] = {}
         self._launched: dict[str, None] = {}
         self._ready: dict[str, JobServer] = {}
-        sim.facts.subscribe(AppSubmitted, self._submitted)
-        sim.facts.subscribe(AppStarted, self._started)
-        sim.facts.subscribe(AppEnded, self._ended)
-        sim.facts.subscribe(JobStarted, self._master_ready)
-        sim.facts.subscribe(JobLaunched, self._job_launched)
+        sim.facts.subscribe(AppSubmitted, self._on_app_submitted)
+        sim.facts.subscribe(AppStarted, self._on_app_started)
+        sim.facts.subscribe(AppEnded, self._on_app_ended)
+        sim.facts.subscribe(JobStarted, self._on_job_started)
+        sim.facts.subscribe(JobLaunched, self._on_job_launched)
         sim.probes.append(self._sample)
         sim.final_probes.append(self._emit_open)
 
-    def _submitted(self, _: int, fact: AppSubmitted) -> None:
+    def _on_app_submitted(self, _: int, fact: AppSubmitted) -> None:
         if fact.app_kind == "job":
             self._waiting[fact.app] = None
 
-    def _started(self, _: int, fact: AppStarted) -> None:
+    def _on_app_started(self, _: int, fact: AppStarted) -> None:
         if self._waiting.pop(fact.app, fact) is None:
             self._running[fact.app] = None
 
-    def _ended(self, _: int, fact: AppEnded) -> None:
+    def _on_app_ended(self, _: int, fact: AppEnded) -> None:
         self._waiting.pop(fact.app, None)
         self._running.pop(fact.app, None)
         if server := self._ready.pop(fact.app, None):
             server.emit_stopped()
         self._launched.pop(fact.app, None)
 
-    def _job_launched(self, _: int, fact: JobLaunched) -> None:
+    def _on_job_launched(self, _: int, fact: JobLaunched) -> None:
         if fact.job in self._running or fact.job in self._waiting:
             self._launched[fact.job] = None
 
-    def _master_ready(self, _: int, fact: JobStarted) -> None:
+    def _on_job_started(self, _: int, fact: JobStarted) -> None:
         server = self._servers.get(fact.job)
         if server is not None and server.core is not None:
             if (previous := self._ready.get(fact.job, server)) is not server:

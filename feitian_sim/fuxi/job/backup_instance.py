@@ -18,12 +18,12 @@ def may_have_stragglers(table: InstanceTable, config: BackupConfig) -> bool:
     return table.finished > 0 and table.running > 0 and table.done >= min(config.finished * table.count, table.count - 1)
 
 
-def stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: int, now_ns: int) -> list[int]:
+def find_stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: int, now_ns: int) -> list[int]:
     """Return the running instances that are stragglers, in order, including those that already have a backup."""
     if not may_have_stragglers(table, config):
         return []
     mean_ns = table.finished_ns / table.finished
     limit_ns = max(int(config.factor * mean_ns), normal_runtime_ns)
-    running = table.with_state(RUNNING)
+    running = table.find_in_state(RUNNING)
     late: list[int] = running[now_ns - np.asarray(table.started_ns)[running] > limit_ns].tolist()
     return late

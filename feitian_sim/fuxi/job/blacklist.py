@@ -34,7 +34,7 @@ class Blacklist:
         #: Machines on which a worker has failed since the last call of :meth:`clear_suspects`.
         self.suspects: dict[int, None] = {}
 
-    def instance_failed(self, task: int, instance: int, machine: int) -> bool:
+    def record_instance_failure(self, task: int, instance: int, machine: int) -> bool:
         """Record that an instance failed on a machine. Returns whether its task newly blacklists the machine."""
         if not self._config.enabled:
             return False
@@ -43,7 +43,9 @@ class Blacklist:
         has_room = len(self._by_task.get(task, ())) < self._maximum
         return failures >= self._config.task_after and has_room and self._add(task, machine)
 
-    def worker_failed(self, task: int, worker: int, instance: int | None, machine: int, *, has_hung: bool) -> bool:
+    def record_worker_failure(
+        self, task: int, worker: int, instance: int | None, machine: int, *, has_hung: bool
+    ) -> bool:
         """Record that a worker failed on a machine. Returns whether its task newly blacklists the machine.
 
         The worker and the ``instance`` that it ran count as one failure. One hung worker is enough, because each takes
@@ -75,7 +77,7 @@ class Blacklist:
                 avoided.pop(machine, None)
         return suspects
 
-    def job_must_know(self, machine: int) -> bool:
+    def escalate_to_job(self, machine: int) -> bool:
         """Blacklist ``machine`` for the whole job if enough tasks avoid it. Return whether it was newly added."""
         if not self._config.enabled:
             return False
@@ -92,7 +94,7 @@ class Blacklist:
         blacklists together cover at least half of all machines.
         """
         avoided = self._by_instance.get((task, instance), {})
-        return machine not in avoided or 2 * len({*avoided, *self.of(task)}) >= self._machines
+        return machine not in avoided or 2 * len({*avoided, *self.list_avoided(task)}) >= self._machines
 
     def concerns_instances(self, task: int, machine: int) -> bool:
         """Return whether the task has any failure on ``machine``; if not, :meth:`may_run` is always true there."""
@@ -107,6 +109,6 @@ class Blacklist:
         """Return whether ``machine`` is blacklisted for the task or for the whole job."""
         return machine in self.job or machine in self._by_task.get(task, ())
 
-    def of(self, task: int) -> tuple[int, ...]:
+    def list_avoided(self, task: int) -> tuple[int, ...]:
         """All machines that a task avoids, ascending."""
         return tuple(sorted({**self.job, **self._by_task.get(task, {})}))

@@ -108,7 +108,7 @@ class DataWork:
     reads: tuple[DataRead, ...]
     contents: dict[str, Content]
 
-    def files(self) -> list[tuple[Split, Content]]:
+    def list_files(self) -> list[tuple[Split, Content]]:
         """Return the instance's file splits, each with its file's content. Raises :class:`ContentMissing`."""
         for split in self.sight.files:
             if split.path not in self.contents:

@@ -14,7 +14,7 @@ from typing import Annotated, Any, Literal, Self
 
 from pydantic import BeforeValidator, Field, field_validator, model_validator
 
-from feitian_sim.fuxi.job.graph import cycle_message
+from feitian_sim.fuxi.job.graph import describe_cycle
 from feitian_sim.fuxi.job.program import Reference, is_reference
 from feitian_sim.fuxi.resources import ONE_GPU, gpus_requested
 from feitian_sim.kernel import (
@@ -38,7 +38,7 @@ _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
 Pattern = Literal["shuffle", "one-to-one", "broadcast", "none"]
 
 
-def checked_input_paths(value: tuple[str, ...]) -> tuple[str, ...]:
+def check_input_paths(value: tuple[str, ...]) -> tuple[str, ...]:
     """Return the input paths of a task. Raises ValueError for a path that cannot name files in Pangu."""
     for path in value:
         if not path.startswith("/") or path.endswith("/"):
@@ -81,7 +81,7 @@ class ResourceConfig(StrictModel):
     )
 
     @model_validator(mode="after")
-    def _gpus_are_whole(self) -> Self:
+    def _check_gpus(self) -> Self:
         if self.gpu is not None and self.gpu > 1 and self.gpu != int(self.gpu):
             raise ValueError(f"gpu: a worker has whole GPUs or a share of one, not {self.gpu:g}: round it")
         if self.gpu_model is not None and self.gpu is None:
@@ -112,7 +112,7 @@ class EdgeConfig(StrictModel):
     )
 
 
-def _edges(value: Any) -> Any:
+def _expand_edges(value: Any) -> Any:
     """Expand the shorthands ``map``, ``[map, filter]`` and ``{map: stream}`` into a mapping of edges."""
     if isinstance(value, str):
         return {value: {}}
@@ -123,12 +123,12 @@ def _edges(value: Any) -> Any:
     return value
 
 
-def _edge(value: Any) -> Any:
+def _expand_edge(value: Any) -> Any:
     return {"mode": value} if isinstance(value, str) else value
 
 
 #: Accepts ``stream`` as shorthand for the full form.
-Edge = Annotated[EdgeConfig, BeforeValidator(_edge)]
+Edge = Annotated[EdgeConfig, BeforeValidator(_expand_edge)]
 
 
 class InputConfig(StrictModel):
@@ -151,13 +151,13 @@ class InputConfig(StrictModel):
 
     @field_validator("files", mode="before")
     @classmethod
-    def _several(cls, value: Any) -> Any:
+    def _wrap_single_path(cls, value: Any) -> Any:
         return (value,) if isinstance(value, str) else value
 
     @field_validator("files")
     @classmethod
-    def _absolute(cls, value: tuple[str, ...]) -> tuple[str, ...]:
-        return checked_input_paths(value)
+    def _check_paths(cls, value: tuple[str, ...]) -> tuple[str, ...]:
+        return check_input_paths(value)
 
     @model_validator(mode="after")
     def _check_extent(self) -> InputConfig:
@@ -234,7 +234,7 @@ class TaskConfig(StrictModel):
         description="Instances (count); default: one a split of its input files. Source: the job.",
     )
     resources: ResourceConfig = Field(default_factory=ResourceConfig, description="What one of its workers needs.")
-    after: Annotated[Mapping[str, Edge], BeforeValidator(_edges), OneValue] = Field(
+    after: Annotated[Mapping[str, Edge], BeforeValidator(_expand_edges), OneValue] = Field(
         default_factory=dict, description="Tasks that it depends on: a name, names, {name: stream}, or whole edges."
     )
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")
@@ -330,20 +330,20 @@ class TaskConfig(StrictModel):
 
     @field_validator("instances", mode="before")
     @classmethod
-    def _countable(cls, value: Any) -> Any:
+    def _check_instances(cls, value: Any) -> Any:
         if isinstance(value, int) and not isinstance(value, bool) and not 1 <= value <= MAX_INSTANCES:
             raise ValueError(f"a task has 1 to {MAX_INSTANCES:,} instances, not {value:,}")
         return value
 
     @field_validator("program")
     @classmethod
-    def _is_reference(cls, value: Reference | None) -> Reference | None:
+    def _check_program(cls, value: Reference | None) -> Reference | None:
         if value is not None and not is_reference(value):
             raise ValueError(f"a program is file.py:Class or {{kind: file.py:Class}}; found {value!r}")
         return value
 
     @model_validator(mode="after")
-    def _consistent(self) -> TaskConfig:
+    def _check_consistency(self) -> TaskConfig:
         if self.instances is None and self.input is None and not self.times:
             raise ValueError("give the number of instances, or input files whose splits they are")
         if self.times and self.instances not in (None, len(self.times)):
@@ -377,13 +377,13 @@ class JobDescription(StrictModel):
 
     @field_validator("name")
     @classmethod
-    def _named(cls, value: str) -> str:
+    def _check_name(cls, value: str) -> str:
         if not _NAME.match(value):
             raise ValueError(f"a name is made of letters, digits, _, . and -, as in sort-1; found {value!r}")
         return value
 
     @model_validator(mode="after")
-    def _connected(self) -> JobDescription:
+    def _check_graph(self) -> JobDescription:
         for name, task in self.tasks.items():
             if not _NAME.match(name):
                 raise ValueError(f"a task's name is made of letters, digits, _, . and -; found {name!r}")
@@ -399,7 +399,7 @@ class JobDescription(StrictModel):
                         f"task {name!r} streams from {other!r}, whose output is in Pangu only when it is whole: "
                         f"let {other!r} leave it local, or write a barrier"
                     )
-        message = cycle_message({name: tuple(task.after) for name, task in self.tasks.items()})
+        message = describe_cycle({name: tuple(task.after) for name, task in self.tasks.items()})
         if message:
             raise ValueError(message)
         return self

@@ -35,18 +35,18 @@ class ExternalSort:
     #: Disk seeks per part.
     moves: int
 
-    def runs(self, size_bytes: int) -> int:
+    def count_runs(self, size_bytes: int) -> int:
         """The number of sorted runs for this much data."""
         return -(-size_bytes // self.memory_bytes)
 
-    def spilled_bytes(self, size_bytes: int) -> int:
+    def count_spilled_bytes(self, size_bytes: int) -> int:
         """The bytes that are written to disk and read again to sort this much data.
 
         A run is written once for each merge that it goes through: its depth in the tree of merges. The depths of r runs
         add up to q r + ceil(f (r - f^q) / (f - 1)), where f is the fan-in and f^q the largest power of it up to r (Knuth,
         vol. 1, sec. 2.3.4.5).
         """
-        runs, fan_in = self.runs(size_bytes), self.fan_in
+        runs, fan_in = self.count_runs(size_bytes), self.fan_in
         if runs <= 1:
             return 0
         levels, whole = 0, 1
@@ -55,6 +55,6 @@ class ExternalSort:
         depths = levels * runs + -(-fan_in * (runs - whole) // (fan_in - 1))
         return size_bytes * depths // runs
 
-    def reads(self, size_bytes: int) -> int:
+    def count_reads(self, size_bytes: int) -> int:
         """Return the number of disk reads that the merges need for ``size_bytes`` of data."""
         return -(-size_bytes // self.read_bytes)

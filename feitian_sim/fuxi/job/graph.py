@@ -9,7 +9,7 @@ if TYPE_CHECKING:
     import networkx as nx
 
 
-def graph_of(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
+def build_graph(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
     """Build a directed graph with an edge from each task to each task that depends on it."""
     import networkx as nx  # A tenth of all imports, so only where there are jobs.
 
@@ -19,11 +19,11 @@ def graph_of(after: Mapping[str, Sequence[str]]) -> nx.DiGraph[str]:
     return graph
 
 
-def cycle_message(after: Mapping[str, Sequence[str]]) -> str:
+def describe_cycle(after: Mapping[str, Sequence[str]]) -> str:
     """Return an error message that describes a dependency cycle, or "" if there is none."""
     import networkx as nx
 
-    graph = graph_of(after)
+    graph = build_graph(after)
     if nx.is_directed_acyclic_graph(graph):
         return ""
     edges = nx.find_cycle(graph)
@@ -32,9 +32,9 @@ def cycle_message(after: Mapping[str, Sequence[str]]) -> str:
     return f"the tasks wait for each other in a circle: {way} ({listed}); take one of these edges out"
 
 
-def order_of(after: Mapping[str, Sequence[str]]) -> list[str]:
+def sort_tasks(after: Mapping[str, Sequence[str]]) -> list[str]:
     """Return the tasks in topological order, breaking ties by their order in the job description."""
     import networkx as nx
 
     place = {name: number for number, name in enumerate(after)}
-    return list(nx.lexicographical_topological_sort(graph_of(after), key=lambda name: place[name]))
+    return list(nx.lexicographical_topological_sort(build_graph(after), key=lambda name: place[name]))

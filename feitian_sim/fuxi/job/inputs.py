@@ -1,4 +1,9 @@
-"""The splits of a job's input files (F8): each is a part of a file, with the machines that store it."""
+"""The splits of a job's input files (F8): each is a part of a file, with the machines that store it.
+
+1. Expand each pattern of a task to paths, and ask Pangu for the chunks of each file (:func:`locate_splits`).
+2. Cut each file into splits: one for each chunk, or of the size that the task names (:func:`cut_into_splits`).
+3. A split prefers the machines that store most of its bytes (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.4).
+"""
 
 from __future__ import annotations
 
@@ -7,7 +12,7 @@ from fnmatch import fnmatchcase
 from typing import Any, Protocol
 
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
-from feitian_sim.fuxi.job.split import Split, first_bytes
+from feitian_sim.fuxi.job.split import Split, take_first_bytes
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.messages.master import Located
@@ -17,23 +22,23 @@ class NoSuchInput(SimulatedError):
     """A job names a file that Pangu does not have."""
 
 
-def splits_of(plan: JobPlan, client: PanguClient | None) -> Generator[Any, Any, list[list[Split]]]:
-    """The splits of each task of a job. Raises :class:`NoSuchInput`, and the errors of Pangu."""
+def locate_splits(plan: JobPlan, client: PanguClient | None) -> Generator[Any, Any, list[list[Split]]]:
+    """Return the splits of each task of a job. Raises :class:`NoSuchInput`, and the errors of Pangu."""
     splits: list[list[Split]] = []
     for task in plan.tasks:
-        own: list[Split] = []
+        task_splits: list[Split] = []
         if task.files:
             if client is None:
                 raise NoSuchInput(f"task {task.name} reads {task.files[0]}, and this cell has no Pangu")
             for pattern in task.files:
-                own += yield from _splits(task, pattern, client)
+                task_splits += yield from _locate_pattern(task, pattern, client)
             if task.input_bytes:
-                own = list(first_bytes(own, task.input_bytes))
-        splits.append(own)
+                task_splits = list(take_first_bytes(task_splits, task.input_bytes))
+        splits.append(task_splits)
     return splits
 
 
-def _splits(task: TaskPlan, pattern: str, client: PanguClient) -> Generator[Any, Any, list[Split]]:
+def _locate_pattern(task: TaskPlan, pattern: str, client: PanguClient) -> Generator[Any, Any, list[Split]]:
     paths = [pattern]
     if "*" in pattern or "?" in pattern:
         folder, _, wanted = pattern.rpartition("/")
@@ -42,7 +47,7 @@ def _splits(task: TaskPlan, pattern: str, client: PanguClient) -> Generator[Any,
     found: list[Split] = []
     for path in paths:
         located: Located = yield from client.locate(path)
-        found += cut(path, located.places, task.split_bytes)
+        found += cut_into_splits(path, located.places, task.split_bytes)
     if not found:
         raise NoSuchInput(f"task {task.name} reads {pattern}, and there is nothing of that name in Pangu")
     return found
@@ -60,33 +65,34 @@ class Place(Protocol):
         """The machines that store it."""
 
 
-def cut(path: str, places: Sequence[Place], split_bytes: int) -> list[Split]:
+def cut_into_splits(path: str, places: Sequence[Place], split_bytes: int) -> list[Split]:
     """Divide a file into splits of ``split_bytes``, or into one split per chunk if that is 0."""
-    found: list[Split] = []
-    offset = 0
-    chunks: list[tuple[int, int, tuple[int, ...]]] = []
+    chunks: list[Split] = []
+    file_bytes = 0
     for place in places:
-        chunks.append((offset, place.length_bytes, place.servers))
-        offset += place.length_bytes
+        chunks.append(Split(path, file_bytes, place.length_bytes, place.servers))
+        file_bytes += place.length_bytes
     if not split_bytes:
-        return [Split(path, *chunk) for chunk in chunks if chunk[1]]
-    at = 0
-    for start in range(0, offset, split_bytes):
-        length = min(split_bytes, offset - start)
-        while at + 1 < len(chunks) and chunks[at + 1][0] <= start:
-            at += 1
-        found.append(Split(path, start, length, _best(chunks, at, start, start + length)))
-    return found
+        return [chunk for chunk in chunks if chunk.length_bytes]
+    splits: list[Split] = []
+    first_chunk = 0
+    for start_bytes in range(0, file_bytes, split_bytes):
+        length_bytes = min(split_bytes, file_bytes - start_bytes)
+        while first_chunk + 1 < len(chunks) and chunks[first_chunk + 1].offset_bytes <= start_bytes:
+            first_chunk += 1
+        machines = _find_best_machines(chunks[first_chunk:], start_bytes, start_bytes + length_bytes)
+        splits.append(Split(path, start_bytes, length_bytes, machines))
+    return splits
 
 
-def _best(chunks: Sequence[tuple[int, int, tuple[int, ...]]], first: int, start: int, end: int) -> tuple[int, ...]:
-    """Return the machines that store the most bytes of the range from ``start`` to ``end``."""
-    there: dict[int, int] = {}
-    for launch, length, machines in chunks[first:]:
-        if launch >= end:
+def _find_best_machines(chunks: Sequence[Split], start_bytes: int, end_bytes: int) -> tuple[int, ...]:
+    """Return the machines that store the most bytes of a range that starts in the first of ``chunks``."""
+    bytes_by_machine: dict[int, int] = {}
+    for chunk in chunks:
+        if chunk.offset_bytes >= end_bytes:
             break
-        share = min(end, launch + length) - max(start, launch)
-        for machine in machines:
-            there[machine] = there.get(machine, 0) + share
-    maximum = max(there.values(), default=0)
-    return tuple(machine for machine, share in there.items() if share == maximum)
+        overlap_bytes = min(end_bytes, chunk.offset_bytes + chunk.length_bytes) - max(start_bytes, chunk.offset_bytes)
+        for machine in chunk.machines:
+            bytes_by_machine[machine] = bytes_by_machine.get(machine, 0) + overlap_bytes
+    max_bytes = max(bytes_by_machine.values(), default=0)
+    return tuple(machine for machine, stored_bytes in bytes_by_machine.items() if stored_bytes == max_bytes)

@@ -13,8 +13,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
-from feitian_sim.fuxi.job.program import InstanceView, ReadsPart, amount
-from feitian_sim.fuxi.job.split import Split, first_bytes
+from feitian_sim.fuxi.job.program import InstanceView, ReadsPart, ask_amount
+from feitian_sim.fuxi.job.split import Split, take_first_bytes
 from feitian_sim.kernel import SECOND, Distribution, Stream
 
 Ints = npt.NDArray[np.int64]
@@ -38,29 +38,29 @@ class TaskSizes:
         return len(self.compute_ns)
 
 
-def sizes_of(plan: JobPlan, splits: Sequence[Sequence[Split]], stream: Stream) -> list[TaskSizes]:
+def compute_sizes(plan: JobPlan, splits: Sequence[Sequence[Split]], stream: Stream) -> list[TaskSizes]:
     """Return the instance sizes of every task. ``splits`` holds each task's input splits, in file order."""
     sized: list[TaskSizes] = []
     for task, parts in zip(plan.tasks, splits, strict=True):
         count = task.instances or max(1, len(parts))
-        dealt = _combine(parts, count, task.split_bytes) if task.combines_splits and parts else _dealt(parts, count)
-        read = _lengths(dealt, count)
-        takes = [taken(edge, sized[edge.source].output_bytes, count) for edge in task.edges]
-        read = sum(takes, read)
+        dealt = _combine(parts, count, task.split_bytes) if task.combines_splits and parts else _deal_splits(parts, count)
+        input_bytes = _sum_lengths(dealt, count)
+        takes = [divide_output(edge, sized[edge.source].output_bytes, count) for edge in task.edges]
+        input_bytes = sum(takes, input_bytes)
         if task.program is not None:
-            sized.append(_requested(plan, task, read, dealt, takes))
+            sized.append(_ask_program(plan, task, input_bytes, dealt, takes))
         else:
-            sized.append(TaskSizes(read, *_drawn(task, read, stream.child(task.name)), dealt))
+            sized.append(TaskSizes(input_bytes, *_draw_sizes(task, input_bytes, stream.child(task.name)), dealt))
     return sized
 
 
-def _lengths(dealt: Sequence[Sequence[Split]], count: int) -> Ints:
+def _sum_lengths(dealt: Sequence[Sequence[Split]], count: int) -> Ints:
     if not dealt:
         return np.zeros(count, dtype=np.int64)
     return np.array([sum(part.length_bytes for part in own) for own in dealt], dtype=np.int64)
 
 
-def taken(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
+def divide_output(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
     """Return the bytes that each instance of the consuming task reads from the upstream task on ``edge``."""
     total = int(output_bytes.sum())
     if edge.pattern == "none" or not total:
@@ -83,7 +83,7 @@ def taken(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
     return total // consumers + (np.arange(consumers) < total % consumers).astype(np.int64)
 
 
-def sources_of(edge: EdgePlan, consumer: int, producers: int, consumers: int) -> tuple[int, int]:
+def find_producers(edge: EdgePlan, consumer: int, producers: int, consumers: int) -> tuple[int, int]:
     """Return the half-open range of producer instances whose output ``consumer`` reads from."""
     if edge.pattern == "none":
         return 0, 0
@@ -95,7 +95,7 @@ def sources_of(edge: EdgePlan, consumer: int, producers: int, consumers: int) ->
     return -(-consumer * producers // consumers), -(-(consumer + 1) * producers // consumers)
 
 
-def _dealt(parts: Sequence[Split], count: int) -> tuple[tuple[Split, ...], ...]:
+def _deal_splits(parts: Sequence[Split], count: int) -> tuple[tuple[Split, ...], ...]:
     """Divide the input splits into ``count`` consecutive ranges, one for each task instance."""
     if not parts:
         return ()
@@ -119,20 +119,20 @@ def _combine(parts: Sequence[Split], count: int, split_bytes: int) -> tuple[tupl
     return tuple(tuple(own) for own in dealt)
 
 
-def _drawn(task: TaskPlan, read: Ints, draws: Stream) -> tuple[Ints, Ints]:
-    count = len(read)
-    compute_ns = _amounts(task.time_ns, count, draws.child("time"))
+def _draw_sizes(task: TaskPlan, input_bytes: Ints, draws: Stream) -> tuple[Ints, Ints]:
+    count = len(input_bytes)
+    compute_ns = _draw_amounts(task.time_ns, count, draws.child("time"))
     if task.rate_bytes_per_s:
         # In two steps: bytes times nanoseconds would not fit into 64 bits.
-        seconds, rest = np.divmod(read, task.rate_bytes_per_s)
+        seconds, rest = np.divmod(input_bytes, task.rate_bytes_per_s)
         compute_ns = compute_ns + seconds * SECOND + rest * SECOND // task.rate_bytes_per_s
-    left = _amounts(task.output_bytes, count, draws.child("output"))
+    output_bytes = _draw_amounts(task.output_bytes, count, draws.child("output"))
     if task.output_ratio:
-        left = left + (read * task.output_ratio).astype(np.int64)
-    return compute_ns, left
+        output_bytes = output_bytes + (input_bytes * task.output_ratio).astype(np.int64)
+    return compute_ns, output_bytes
 
 
-def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: Stream) -> Ints:
+def _draw_amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: Stream) -> Ints:
     if isinstance(amount, Distribution):
         return amount.samples(draws, count)
     if isinstance(amount, tuple):
@@ -140,7 +140,7 @@ def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: St
     return np.full(count, amount, dtype=np.int64)
 
 
-def _requested(
+def _ask_program(
     plan: JobPlan, task: TaskPlan, offered: Ints, dealt: tuple[tuple[Split, ...], ...], takes: Sequence[Ints]
 ) -> TaskSizes:
     """Call the user's program to get each task instance's read size, compute time and output size."""
@@ -159,11 +159,11 @@ def _requested(
         )
         for number, size in enumerate(offered)
     )
-    read = offered
+    input_bytes = offered
     if dealt and isinstance(program, ReadsPart):
-        of_files = _lengths(dealt, len(offered))
-        dealt = tuple(first_bytes(sight.files, amount(program, "read_bytes", sight)) for sight in sights)
-        read = offered - of_files + _lengths(dealt, len(offered))
-    compute_ns = np.array([amount(program, "compute_ns", sight) for sight in sights], dtype=np.int64)
-    left = np.array([amount(program, "output_bytes", sight) for sight in sights], dtype=np.int64)
-    return TaskSizes(read, compute_ns, left, dealt, sights)
+        of_files = _sum_lengths(dealt, len(offered))
+        dealt = tuple(take_first_bytes(sight.files, ask_amount(program, "read_bytes", sight)) for sight in sights)
+        input_bytes = offered - of_files + _sum_lengths(dealt, len(offered))
+    compute_ns = np.array([ask_amount(program, "compute_ns", sight) for sight in sights], dtype=np.int64)
+    output_bytes = np.array([ask_amount(program, "output_bytes", sight) for sight in sights], dtype=np.int64)
+    return TaskSizes(input_bytes, compute_ns, output_bytes, dealt, sights)

@@ -72,15 +72,15 @@ class InstanceTable:
         """Return whether the accepted result of ``instance`` came from ``attempt``."""
         return self.state[instance] >= ENDED and self.attempt[instance] == attempt
 
-    def on(self, machine: int) -> Ints:
+    def find_outputs_on(self, machine: int) -> Ints:
         """The instances whose output is on a machine."""
         return np.flatnonzero((np.asarray(self.machine) == machine) & (np.asarray(self.state) >= ENDED))
 
-    def with_state(self, state: int) -> Ints:
+    def find_in_state(self, state: int) -> Ints:
         """The instances in a state."""
         return np.flatnonzero(np.asarray(self.state) == state)
 
-    def finish(self, duration_ns: int) -> None:
+    def record_duration(self, duration_ns: int) -> None:
         """Record a successful attempt that took ``duration_ns``."""
         self.finished += 1
         self.finished_ns += duration_ns

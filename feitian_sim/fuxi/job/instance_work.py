@@ -1,11 +1,13 @@
-"""The work of a task instance on its worker: read input, compute, write output. Each phase is measured.
+"""The work of a task instance on its worker (:meth:`InstanceWork.start`): five phases that do not overlap.
 
-Input comes from Pangu files, including earlier tasks' outputs, and from producers' machines (:mod:`.shuffle`): all at
-once on a barrier edge, incrementally on a stream edge. Output goes to a local disk, or into a Pangu file named after
-instance and attempt, so that two attempts never write the same file. :mod:`.output_commit` makes one visible. An
-instance that sorts (:mod:`.external_sort`) merges its input before it computes; that is shuffle time. The phases do not
-overlap. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
-determines the compute time and the output.
+1. Read the input files from Pangu, including those that earlier tasks have written.
+2. Pull the outputs that producers have left on their machines (:mod:`.shuffle`): all at once on a barrier edge,
+   incrementally on a stream edge.
+3. Sort the input if the task asks for it (:mod:`.external_sort`). This counts as shuffle time.
+4. Compute. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
+   determines the compute time and the output.
+5. Write the output to a local disk, or into a Pangu file named after instance and attempt, so that two attempts never
+   write the same file. :mod:`.output_commit` makes one of them visible.
 
 A consumer that cannot fetch an output reports it, keeps what it has read, and fetches the output once it has been
 recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). On a barrier edge, it releases its worker instead if
@@ -27,7 +29,7 @@ from feitian_sim.fuxi.job.external_sort import ExternalSort
 from feitian_sim.fuxi.job.facts import JOB_INPUT, JOB_OUTPUT, OutputStarted
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
-from feitian_sim.fuxi.job.output_commit import staged_file
+from feitian_sim.fuxi.job.output_commit import format_staged_path
 from feitian_sim.fuxi.job.run_merge import RunMerge
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Parts, Shuffles
 from feitian_sim.fuxi.job.split import Split
@@ -166,7 +168,7 @@ class _Run:
         else:
             self._pull(0)
 
-    # Reading
+    # Steps 1 to 3: reading and sorting
 
     def _read_files(self) -> Generator[Any, Any, None]:
         try:
@@ -182,72 +184,72 @@ class _Run:
         self._read_ns = self._context.sim.now
         self._pull(0)
 
-    def _pull(self, number: int) -> None:
-        """Fetch the upstream outputs for edge ``number``, then continue with the next edge."""
+    def _pull(self, edge: int) -> None:
+        """Fetch the upstream outputs on the edge at this position in ``task.edges``, then go to the next."""
         work = self._work
         self._have = 0
         self._timeouts.clear()
-        if number == len(work.task.edges):
+        if edge == len(work.task.edges):
             self._sort()
-        elif number < len(work.offers):
-            self._offered(number, OutputList(work.offers[number], True))
+        elif edge < len(work.offers):
+            self._on_outputs_offered(edge, OutputList(work.offers[edge], True))
         else:
-            self._request_outputs(number)
+            self._request_outputs(edge)
 
-    def _request_outputs(self, number: int) -> None:
+    def _request_outputs(self, edge: int) -> None:
         """Query the JobMaster for the upstream outputs that this task instance has not fetched yet."""
         task, (task_number, instance, _) = self._work.task, self._work.piece
         self._context.endpoint.call(
             self._context.master,
-            ListOutputs(task.app, task_number, instance, task.edges[number], self._have, self._gone),
+            ListOutputs(task.app, task_number, instance, task.edges[edge], self._have, self._gone),
             task.call_ns,
-            lambda reply: self._context.owner.run(self._offered, number, reply),
+            lambda reply: self._context.owner.run(self._on_outputs_offered, edge, reply),
             # Workers keep running while there is no master.
-            lambda _: self._context.owner.run(self._request_later, number),
+            lambda _: self._context.owner.run(self._request_later, edge),
         )
 
-    def _request_later(self, number: int) -> None:
-        self._context.owner.call_later(self._work.task.shuffles.config.retry, self._request_outputs, number)
+    def _request_later(self, edge: int) -> None:
+        self._context.owner.call_later(self._work.task.shuffles.config.retry, self._request_outputs, edge)
 
-    def _offered(self, number: int, reply: OutputList) -> None:
+    def _on_outputs_offered(self, edge: int, reply: OutputList) -> None:
         self._gone = ()
         self._to_retry = ()
         work, offer = self._work, reply.offer
 
-        def pulled(lost: tuple[int, ...]) -> None:
+        def on_pulled(lost: tuple[int, ...]) -> None:
             if reply.is_all and not lost:
-                self._pull(number + 1)
+                self._pull(edge + 1)
                 return
             # The JobMaster offers the outputs of a silent machine again, unless it has learnt that they are lost.
             self._gone = tuple([machine for machine in lost if machine not in self._to_retry])
-            self._have |= bit_mask(offer.instances[~np.isin(offer.machines, lost)])
+            self._have |= pack_bits(offer.instances[~np.isin(offer.machines, lost)])
             if lost:
                 source = self._context.datacenter.machines[lost[0]]
                 if not source.up:
                     self._context.sim.blame(f"{source.name} is down")
-                self._request_outputs(number)
+                self._request_outputs(edge)
             else:
-                self._request_later(number)
+                self._request_later(edge)
 
         if reply.must_release:
             self._done(False, INPUT_LOST, None)
         elif not len(offer.instances):
-            pulled(())
-        elif work.data is not None and number < len(work.offers):
-            self._pull_content(offer, work.data.reads[number], pulled)
+            on_pulled(())
+        elif work.data is not None and edge < len(work.offers):
+            self._pull_content(offer, work.data.reads[edge], on_pulled)
         else:
-            self._pull_offer(offer, pulled)
+            self._pull_offer(offer, on_pulled)
 
     def _pull_content(self, offer: Offer, read: DataRead, done: Callable[[tuple[int, ...]], object]) -> None:
         """Fetch this task instance's part of each upstream output in ``offer``, with its real content and size."""
-        before = self._parts(offer, read)
+        before = self._find_parts(offer, read)
         sizes = [1 if part is None else max(1, part.size_bytes) for part in before]
         real = Offer(offer.app, offer.task, offer.instances, offer.machines, np.array(sizes, dtype=np.int64))
         real.is_one_to_one = offer.is_one_to_one
 
-        def pulled(lost: tuple[int, ...]) -> None:
+        def on_pulled(lost: tuple[int, ...]) -> None:
             # A part that arrived before its machine went down is kept. One that was recomputed meanwhile counts, too.
-            now = zip(before, self._parts(offer, read), strict=True)
+            now = zip(before, self._find_parts(offer, read), strict=True)
             parts = [part if part is not None else later for part, later in now]
             missing = [machine for part, machine in zip(parts, offer.machines.tolist(), strict=True) if part is None]
             taken = self._taken.setdefault((read.task, read.pattern), {})
@@ -256,16 +258,16 @@ class _Run:
                     taken[instance] = part
             done(tuple(dict.fromkeys((*lost, *missing))))
 
-        self._pull_offer(real, pulled)
+        self._pull_offer(real, on_pulled)
 
-    def _parts(self, offer: Offer, read: DataRead) -> list[Content | None]:
+    def _find_parts(self, offer: Offer, read: DataRead) -> list[Content | None]:
         """Return this task instance's part of each upstream output in ``offer``; None where the output is gone."""
         outputs = self._work.task.shuffles.outputs
         places = zip(offer.machines.tolist(), offer.instances.tolist(), strict=True)
-        found = [outputs.content_of(offer.app, machine, offer.task, instance) for machine, instance in places]
+        found = [outputs.find_content(offer.app, machine, offer.task, instance) for machine, instance in places]
         return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
-    def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
+    def _pull_offer(self, offer: Offer, on_pulled: Callable[[tuple[int, ...]], object]) -> None:
         """Fetch this instance's part of each upstream output."""
         task, instance = self._work.task, self._work.piece[1]
         task.shuffles.pull(
@@ -273,7 +275,7 @@ class _Run:
             self._context.owner,
             offer,
             consumers=task.instances,
-            done=pulled,
+            done=on_pulled,
             parts=task.describe_parts(instance),
             on_silent=self._count_timeout,
         )
@@ -294,16 +296,16 @@ class _Run:
         input_bytes = self._work.input_bytes
         if self._taken:
             input_bytes = sum(part.size_bytes for parts in self._taken.values() for part in parts.values())
-        self._context.machine.free_memory.pass_through(task.sort.spilled_bytes(input_bytes))
-        RunMerge(self._context, task.shuffles.outputs, task.sort, self._sorted).start(input_bytes)
+        self._context.machine.free_memory.pass_through(task.sort.count_spilled_bytes(input_bytes))
+        RunMerge(self._context, task.shuffles.outputs, task.sort, self._on_sorted).start(input_bytes)
 
-    def _sorted(self, reason: str) -> None:
+    def _on_sorted(self, reason: str) -> None:
         if reason:
             self._done(False, reason, None)
         else:
             self._compute()
 
-    # Computing and writing
+    # Steps 4 and 5: computing and writing
 
     def _compute(self) -> None:
         self._shuffled_ns = self._context.sim.now
@@ -312,7 +314,7 @@ class _Run:
         if data is not None:
             try:
                 taken = {edge: [parts[producer] for producer in sorted(parts)] for edge, parts in self._taken.items()}
-                output = data.program.run(data.sight, data.files(), taken)
+                output = data.program.run(data.sight, data.list_files(), taken)
             except SimulatedError as error:
                 self._done(False, str(error), None)
                 return
@@ -350,7 +352,7 @@ class _Run:
     def _write_file(self) -> Generator[Any, Any, None]:
         work = self._work
         task = work.task
-        path = staged_file(task.app, work.piece)
+        path = format_staged_path(task.app, work.piece)
         sizes = [(name, max(1, content.size_bytes)) for name, content in self._files] or [("", self._output_bytes)]
         try:
             for name, size_bytes in sizes:
@@ -369,7 +371,7 @@ class _Run:
 
     def _write_local(self) -> None:
         machine, size_bytes = self._context.machine, self._output_bytes
-        disk = self._work.task.shuffles.outputs.disk_for(machine, size_bytes)
+        disk = self._work.task.shuffles.outputs.choose_disk(machine, size_bytes)
         if disk is None:
             self._done(False, "no disk of the machine has room for the output", None)
             return
@@ -379,11 +381,11 @@ class _Run:
             size_bytes,
             disks_write=disk.write_links,
             owner=self._context.owner,
-            on_done=lambda _: self._written(disk),
+            on_done=lambda _: self._on_written(disk),
             on_fail=lambda _flow, reason: self._done(False, f"the disk does not take the output: {reason}", None),
         )
 
-    def _written(self, disk: Disk) -> None:
+    def _on_written(self, disk: Disk) -> None:
         work = self._work
         task, instance, _ = work.piece
         outputs = work.task.shuffles.outputs
@@ -411,7 +413,7 @@ def _reaches_storage(context: WorkContext) -> bool:
     return 2 * sum(datacenter.network.connected(context.machine, probe) for probe in probes) >= len(probes)
 
 
-def bit_mask(positions: Ints) -> int:
+def pack_bits(positions: Ints) -> int:
     """Return an integer with exactly the bits at ``positions`` set."""
     bits = np.bincount(positions).astype(np.bool_)
     return int.from_bytes(np.packbits(bits, bitorder="little").tobytes(), "little")

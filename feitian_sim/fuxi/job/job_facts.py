@@ -75,7 +75,7 @@ class JobRecorder:
             number: {} for number, task in enumerate(core.plan.tasks) if isinstance(task.program, DataProgram)
         }
 
-    def started(self) -> None:
+    def emit_started(self) -> None:
         """Emit ``JobStarted``: the JobMaster is ready to run the job."""
         tasks = self._core.tasks
         for task in tasks:
@@ -95,7 +95,7 @@ class JobRecorder:
         self._is_launched = workers > 0
         self._logs = logs
 
-    def planned(self) -> None:
+    def emit_plan(self) -> None:
         """Emit the planned tasks, and the detail facts for their compute times and the already committed instances."""
         if self._sim.facts.wants(TaskPlanned):
             self._emit_tasks()
@@ -120,10 +120,10 @@ class JobRecorder:
 
     def _emit_restored(self) -> None:
         for task in self._core.tasks:
-            for instance in task.table.with_state(COMMITTED).tolist():
+            for instance in task.table.find_in_state(COMMITTED).tolist():
                 self._sim.emit(InstanceRestored(self._app, self._core.attempt, task.number, instance))
 
-    def ready(self, workers: Iterable[int]) -> None:
+    def record_ready(self, workers: Iterable[int]) -> None:
         """Record the startup time of workers that have become ready."""
         for worker in workers:
             if worker in self._starting:
@@ -182,10 +182,10 @@ class JobRecorder:
 
     @property
     def wants_details(self) -> bool:
-        """Whether an attempt has more facts than :meth:`computed` emits."""
+        """Whether an attempt has more facts than :meth:`record_computed` emits."""
         return self._sim.facts.wants(InstancePhases) or self._sim.facts.wants(InstanceDispatched)
 
-    def computed(self, order: Order, started_ns: int) -> None:
+    def record_computed(self, order: Order, started_ns: int) -> None:
         """Record an attempt that has only computed, and succeeded now (:meth:`JobMaster.advance`)."""
         _, machine, number, instance, attempt, _ = order
         self._log(number, Phase.COMPUTE, started_ns, self._sim.now)
@@ -198,7 +198,7 @@ class JobRecorder:
             )
         )
 
-    def effects(self, effects: Effects) -> None:
+    def record_effects(self, effects: Effects) -> None:
         """Emit the facts for the JobMaster's latest decisions, and update the totals."""
         for (_, number), workers in effects.starts.items():
             for worker in workers:
@@ -224,7 +224,7 @@ class JobRecorder:
             if order.backup:
                 self._history.backups.add(order.piece)
         if effects.attempts:
-            self._attempts(effects.attempts)
+            self._record_attempts(effects.attempts)
         for piece, place, started_ns in effects.stopped:
             self._leave_behind(piece, place, started_ns, _STOPPED)
         if effects.committed and wants(InstanceCommitted):
@@ -253,7 +253,7 @@ class JobRecorder:
             self._sim.emit(BadMachineFound(self._app, self._machines[machine].name, reason))
             self._sim.trace(MachineAvoided, self._app, incarnation, self._machines[machine].name)
 
-    def _attempts(self, attempts: Iterable[Attempt]) -> None:
+    def _record_attempts(self, attempts: Iterable[Attempt]) -> None:
         facts = self._sim.facts
         history = self._history
         for attempt in attempts:
@@ -325,21 +325,21 @@ class JobRecorder:
             self._leave_behind(piece, worker.machine, worker.given_ns, _STOPPED)
         self._emit_abandoned()
 
-    def replaced(self, scheduled: int, deciding_ns: int) -> None:
+    def emit_replaced(self, scheduled: int, deciding_ns: int) -> None:
         """Emit the phases and totals of a JobMaster whose successor is ready, and note the attempts that it leaves."""
         self._emit_interrupted(scheduled, deciding_ns)
         for piece, worker in self._list_running():
             reason = _WORKER_LOST if self._machines[worker.machine].up else "machine lost"
             self._leave_behind(piece, worker.machine, worker.given_ns, reason)
 
-    def stopped(self, scheduled: int, deciding_ns: int) -> None:
+    def emit_stopped(self, scheduled: int, deciding_ns: int) -> None:
         """Emit the phases, totals and remaining attempts of a job that the FuxiMaster has ended."""
         self._emit_interrupted(scheduled, deciding_ns)
         self._stop_attempts()
 
     def _emit_interrupted(self, scheduled: int, deciding_ns: int) -> None:
         self._close_logs()
-        sums = self._sums()
+        sums = self._summarize()
         self._sim.emit(
             JobInterrupted(
                 job=self._app,
@@ -353,12 +353,12 @@ class JobRecorder:
             )
         )
 
-    def ended(self, ok: bool, reason: str, snapshots: int) -> None:
+    def emit_ended(self, ok: bool, reason: str, snapshots: int) -> None:
         """Emit ``JobEnded`` with the job's outcome and totals."""
         self._close_logs()
         self._stop_attempts()
         core = self._core
-        computed = [self._compute_ns(task) for task in core.tasks]
+        computed = [self._list_compute_ns(task) for task in core.tasks]
         self._sim.emit(
             JobEnded(
                 job=self._app,
@@ -366,14 +366,14 @@ class JobRecorder:
                 ok=ok,
                 reason=reason,
                 ran_ns=self._sim.now - self._started_ns,
-                critical_ns=core.plan.longest_path_ns([int(times_ns.max()) for times_ns in computed]),
+                critical_ns=core.plan.compute_critical_path_ns([int(times_ns.max()) for times_ns in computed]),
                 work_ns=sum(int(times_ns.sum()) for times_ns in computed),
                 snapshots=snapshots,
-                **self._sums(),
+                **self._summarize(),
             )
         )
 
-    def _compute_ns(self, task: TaskMaster) -> Ints:
+    def _list_compute_ns(self, task: TaskMaster) -> Ints:
         """Return the compute time of each of a task's instances: measured if it ran on real data, else planned."""
         measured = self._computed.get(task.number)
         if not measured:
@@ -382,7 +382,7 @@ class JobRecorder:
         times_ns[list(measured)] = list(measured.values())
         return times_ns
 
-    def _sums(self) -> dict[str, int]:
+    def _summarize(self) -> dict[str, int]:
         """Return the instance and worker statistics so far, keyed by fact field name."""
         tasks = self._core.tasks
         return {
@@ -398,7 +398,7 @@ class JobRecorder:
             "off_rack_bytes": self._locality.off_rack_bytes,
         }
 
-    def open(self, scheduled: int, deciding_ns: int) -> None:
+    def emit_open(self, scheduled: int, deciding_ns: int) -> None:
         """Emit the progress and running instances of a job that is unfinished at the end of the run."""
         core, now_ns = self._core, self._sim.now
         starting = [
@@ -413,7 +413,7 @@ class JobRecorder:
                 scheduled=scheduled,
                 deciding_ns=deciding_ns,
                 is_backing_off=any(task.retry_delays.until_ns for task in core.tasks),
-                **self._sums(),
+                **self._summarize(),
             )
         )
         self._close_logs()
@@ -432,6 +432,6 @@ class JobRecorder:
             )
         self._emit_abandoned()
 
-    def decisions(self, scheduled: int, deciding_ns: int) -> None:
+    def emit_decisions(self, scheduled: int, deciding_ns: int) -> None:
         """Emit how many instances were scheduled, and how long it took to decide."""
         self._sim.emit(JobDecisions(self._app, self._core.attempt, scheduled, deciding_ns))

@@ -35,10 +35,10 @@ def read_job(file: Path) -> JobDescription:
         mark = getattr(error, "problem_mark", None)
         line = f":{mark.line + 1}" if mark is not None else ""
         raise ScenarioError(f"{file}{line}: {getattr(error, 'problem', None) or error}") from None
-    return job_of(data, str(file))
+    return parse_job(data, str(file))
 
 
-def job_of(data: Any, source: str = "job") -> JobDescription:
+def parse_job(data: Any, source: str = "job") -> JobDescription:
     """The job described by ``data``, read from ``source``. Raises :class:`ScenarioError`."""
     if not isinstance(data, Mapping):
         raise ScenarioError(f"{source}: a job is a mapping with name and tasks, not a {type(data).__name__}")
@@ -50,12 +50,12 @@ def job_of(data: Any, source: str = "job") -> JobDescription:
         made: Any = shape.model_validate(data)
         job: JobDescription = made if isinstance(made, JobDescription) else made.job()
     except ValidationError as error:
-        lines = [_line(data, found["loc"], found["msg"], source) for found in error.errors()]
+        lines = [_format_error(data, found["loc"], found["msg"], source) for found in error.errors()]
         raise ScenarioError("\n".join(lines)) from None
     return job
 
 
-def _line(data: Any, place: Sequence[int | str], message: str, source: str) -> str:
+def _format_error(data: Any, place: Sequence[int | str], message: str, source: str) -> str:
     """Format an error as ``file:line: key: message``, using the line of the innermost key in the file."""
     line, at = None, data
     for key in place:

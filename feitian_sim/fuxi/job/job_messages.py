@@ -47,4 +47,4 @@ class OutputList:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.offer.by_machine()), 16)
+        return per_item(128, len(self.offer.sum_by_machine()), 16)

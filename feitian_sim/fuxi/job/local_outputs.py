@@ -33,9 +33,9 @@ class LocalOutputs:
         self._next_disk: dict[int, int] = {}
         # Machines that have lost outputs.
         self._affected: dict[int, None] = {}
-        datacenter.on_change(self._changed)
+        datacenter.on_change(self._on_machine_changed)
 
-    def disk_for(self, machine: Machine, size_bytes: int) -> Disk | None:
+    def choose_disk(self, machine: Machine, size_bytes: int) -> Disk | None:
         """Pick a disk for the next output in round-robin order, skipping disks without ``size_bytes`` free."""
         disks = machine.disks
         turn = self._next_disk.get(machine.index, machine.index)
@@ -62,18 +62,18 @@ class LocalOutputs:
         self._apps.setdefault(app, {})[machine] = None
         return True
 
-    def _of(self, app: str, machine: int, task: int, instance: int) -> _Output | None:
+    def _find_output(self, app: str, machine: int, task: int, instance: int) -> _Output | None:
         there = self._held.get(machine, {}).get(app, {}).get((task, instance))
         return there if there is not None and there[0].is_there else None
 
-    def disk_of(self, app: str, machine: int, task: int, instance: int) -> Disk | None:
+    def find_disk(self, app: str, machine: int, task: int, instance: int) -> Disk | None:
         """The disk that has an instance's output on a machine; None if the machine does not have it."""
-        there = self._of(app, machine, task, instance)
+        there = self._find_output(app, machine, task, instance)
         return there[0].disk if there is not None else None
 
-    def content_of(self, app: str, machine: int, task: int, instance: int) -> Content | None:
+    def find_content(self, app: str, machine: int, task: int, instance: int) -> Content | None:
         """The content of an instance's output on a machine; None if the machine does not have it."""
-        there = self._of(app, machine, task, instance)
+        there = self._find_output(app, machine, task, instance)
         return there[2] if there is not None else None
 
     def is_affected(self, machine: int) -> bool:
@@ -82,7 +82,7 @@ class LocalOutputs:
 
     def has_all(self, app: str, machine: int, task: int, instances: Iterable[int]) -> bool:
         """Whether the outputs of these instances of a task are on a machine."""
-        return all(self.disk_of(app, machine, task, instance) is not None for instance in instances)
+        return all(self.find_disk(app, machine, task, instance) is not None for instance in instances)
 
     def end(self, app: str) -> None:
         """Delete the outputs of an application that has ended."""
@@ -90,7 +90,7 @@ class LocalOutputs:
             for (task, _), there in self._held.get(machine, {}).pop(app, {}).items():
                 self._release(app, task, there)
 
-    def _changed(self, _machine: Machine | None) -> None:
+    def _on_machine_changed(self, _machine: Machine | None) -> None:
         for machine in [machine for machine in self._held if not self._machines[machine].up]:
             self._affected[machine] = None
             for app, held in self._held.pop(machine).items():

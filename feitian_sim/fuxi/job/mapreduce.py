@@ -15,13 +15,13 @@ from feitian_sim.fuxi.job.description import JobDescription, TaskConfig
 from feitian_sim.kernel import StrictModel
 
 
-def _without_edges(task: TaskConfig) -> TaskConfig:
+def _reject_edges(task: TaskConfig) -> TaskConfig:
     if task.after:
         raise ValueError("the shape says what it comes after: take 'after' out, or write the whole graph")
     return task
 
 
-_Task = Annotated[TaskConfig, AfterValidator(_without_edges)]
+_Task = Annotated[TaskConfig, AfterValidator(_reject_edges)]
 
 
 class MapReduceConfig(StrictModel):
@@ -46,8 +46,8 @@ class MapReduceConfig(StrictModel):
     def job(self) -> JobDescription:
         """The job as a graph of tasks."""
         edges = {"map": {"mode": "stream" if self.streaming else "barrier"}}
-        tasks = {"map": self.map, "reduce": self.reduce.model_copy(update={"after": _parsed(edges)})}
-        return _job(self, tasks)
+        tasks = {"map": self.map, "reduce": self.reduce.model_copy(update={"after": _parse_edges(edges)})}
+        return _build_job(self, tasks)
 
 
 class MapReduceMergeConfig(StrictModel):
@@ -75,14 +75,14 @@ class MapReduceMergeConfig(StrictModel):
             ("right", self.right_map, self.right_reduce),
         ):
             tasks[f"{side}-map"] = maps
-            tasks[f"{side}-reduce"] = reduces.model_copy(update={"after": _parsed({f"{side}-map": {}})})
-        tasks["merge"] = self.merge.model_copy(update={"after": _parsed({"left-reduce": {}, "right-reduce": {}})})
-        return _job(self, tasks)
+            tasks[f"{side}-reduce"] = reduces.model_copy(update={"after": _parse_edges({f"{side}-map": {}})})
+        tasks["merge"] = self.merge.model_copy(update={"after": _parse_edges({"left-reduce": {}, "right-reduce": {}})})
+        return _build_job(self, tasks)
 
 
-def _parsed(edges: dict[str, Any]) -> Any:
+def _parse_edges(edges: dict[str, Any]) -> Any:
     return TaskConfig(instances=1, after=edges).after
 
 
-def _job(config: MapReduceConfig | MapReduceMergeConfig, tasks: dict[str, TaskConfig]) -> JobDescription:
+def _build_job(config: MapReduceConfig | MapReduceMergeConfig, tasks: dict[str, TaskConfig]) -> JobDescription:
     return JobDescription(name=config.name, user=config.user, group=config.group, priority=config.priority, tasks=tasks)

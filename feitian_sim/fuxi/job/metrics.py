@@ -30,7 +30,7 @@ _SHORT_JOB_S = 10.0
 # Selecting jobs
 
 
-def _accepted(tables: Tables) -> dict[str, float]:
+def _read_acceptances(tables: Tables) -> dict[str, float]:
     """The time at which a FuxiMaster accepted each job, by name; applications of other kinds are left out."""
     jobs = rows(tables.columns(_SUBMITTED), app_kind="job")
     return dict(zip(jobs["app"].tolist(), jobs["time_s"].tolist(), strict=True)) if jobs else {}
@@ -43,7 +43,7 @@ def read_submissions(tables: Tables) -> dict[str, float]:
         sent_s.setdefault(job, time_s)
     # A FuxiMaster may die after it has stored a job, and before it reports that.
     ended = {job: sent_s[job] for job in tables.column(_ENDED, "app").tolist() if job in sent_s}
-    known_s = {**_accepted(tables), **_waited_for(tables), **ended}
+    known_s = {**_read_acceptances(tables), **_list_outstanding(tables), **ended}
     return {job: sent_s.get(job, time_s) for job, time_s in known_s.items()}
 
 
@@ -55,23 +55,23 @@ def measure_completions(tables: Tables) -> dict[str, float]:
     return {job: end_s - submitted_s[job] for job, end_s in ends}
 
 
-def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, Column]:
+def _select_ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, Column]:
     columns = tables.settled(_ENDED) if settled else tables.columns(_ENDED)
     return rows(columns, ok=ok, app=tuple(read_submissions(tables)))
 
 
 def list_failure_reasons(tables: Tables) -> list[str]:
     """Return the reason of each job that failed, in order of time."""
-    return [str(reason) for reason in _ended(tables, ok=False).get("reason", ())]
+    return [str(reason) for reason in _select_ended(tables, ok=False).get("reason", ())]
 
 
-def open_jobs(tables: Tables) -> dict[str, float]:
+def list_open_jobs(tables: Tables) -> dict[str, float]:
     """Return the submission time of each unfinished job, including jobs that no FuxiMaster has answered."""
     ended = dict.fromkeys(tables.column(_ENDED, "app").tolist())
     return {job: since_s for job, since_s in read_submissions(tables).items() if job not in ended}
 
 
-def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
+def _list_outstanding(tables: Tables, *, steady: bool = False) -> dict[str, float]:
     """Return the start times of the load generators' outstanding jobs; ``steady`` skips loads that have ended."""
     jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     if not jobs:
@@ -81,7 +81,7 @@ def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
     return {job: since_s for job, since_s, load in found if load not in over}
 
 
-def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]) -> Durations | None:
+def _add_open_jobs(tables: Tables, ended: Column | None, so_far: Mapping[str, float]) -> Durations | None:
     """Combine the final values of finished jobs with ``so_far``, the partial values of unfinished jobs.
 
     Partial values are lower bounds. Jobs of a load that keeps submitting are listed separately, since some are always in
@@ -90,7 +90,7 @@ def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]
     if ended is None and not so_far:
         return None
     known = np.asarray(() if ended is None else ended, dtype=np.float64)
-    steady = _waited_for(tables, steady=True) if len(known) else {}
+    steady = _list_outstanding(tables, steady=True) if len(known) else {}
     recurs = np.array([job in steady for job in so_far], dtype=bool)
     lasted = np.array(list(so_far.values()), dtype=np.float64)
     jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
@@ -106,82 +106,82 @@ def _has_jobs(tables: Tables) -> bool:
     return bool(tables.count(_SUBMITTED) or tables.count("fuxi.load_account"))
 
 
-def _submitted_count(tables: Tables) -> Measured:
-    return float(len(_accepted(tables))) if _has_jobs(tables) else None
+def _count_submitted(tables: Tables) -> Measured:
+    return float(len(_read_acceptances(tables))) if _has_jobs(tables) else None
 
 
-def _ended_count(ok: bool, tables: Tables) -> Measured:
-    return float(len(_ended(tables, ok=ok).get("time_s", ()))) if _has_jobs(tables) else None
+def _count_ended(ok: bool, tables: Tables) -> Measured:
+    return float(len(_select_ended(tables, ok=ok).get("time_s", ()))) if _has_jobs(tables) else None
 
 
-def _open_count(tables: Tables) -> Measured:
-    return float(len(open_jobs(tables))) if _has_jobs(tables) else None
+def _count_open(tables: Tables) -> Measured:
+    return float(len(list_open_jobs(tables))) if _has_jobs(tables) else None
 
 
 # Durations
 
 
-def _completion(tables: Tables) -> Durations | None:
+def _measure_completion(tables: Tables) -> Durations | None:
     took_s = measure_completions(tables)
-    lasted = {job: tables.duration_s - since_s for job, since_s in open_jobs(tables).items()}
-    return _with_open(tables, np.array(list(took_s.values())) if took_s else None, lasted)
+    lasted = {job: tables.duration_s - since_s for job, since_s in list_open_jobs(tables).items()}
+    return _add_open_jobs(tables, np.array(list(took_s.values())) if took_s else None, lasted)
 
 
-def _slowdown(tables: Tables) -> Measured:
+def _measure_slowdown(tables: Tables) -> Measured:
     took_s = measure_completions(tables)
     critical_s = tables.lookup(_JOB, "job", "critical_s")
     # The critical path of a job is known when it has ended; no job is faster than that.
-    minimum = dict.fromkeys(open_jobs(tables), 1.0)
+    minimum = dict.fromkeys(list_open_jobs(tables), 1.0)
     if not took_s or not critical_s:
-        return _with_open(tables, None, minimum)
+        return _add_open_jobs(tables, None, minimum)
     slowdowns = [time_s / critical_s[job] for job, time_s in took_s.items() if critical_s.get(job, 0.0) > 0]
-    return _with_open(tables, np.array(slowdowns), minimum)
+    return _add_open_jobs(tables, np.array(slowdowns), minimum)
 
 
-def _bounded_slowdown(tables: Tables) -> Measured:
+def _measure_bounded_slowdown(tables: Tables) -> Measured:
     critical_s = tables.lookup(_JOB, "job", "critical_s")
     slowdowns = [
         max(1.0, time_s / max(critical_s.get(job, 0.0), _SHORT_JOB_S))
         for job, time_s in measure_completions(tables).items()
     ]
-    return _with_open(tables, np.array(slowdowns) if slowdowns else None, dict.fromkeys(open_jobs(tables), 1.0))
+    return _add_open_jobs(tables, np.array(slowdowns) if slowdowns else None, dict.fromkeys(list_open_jobs(tables), 1.0))
 
 
-def busy_span_s(tables: Tables) -> float | None:
+def measure_busy_span_s(tables: Tables) -> float | None:
     """The time from the first submission, or the end of the warm-up, until the last job ended or the run did."""
-    accepted = _accepted(tables)
+    accepted = _read_acceptances(tables)
     if not accepted or len(accepted) < tables.count(_SUBMITTED):
         # Services run until the end.
         return tables.duration_s - tables.warmup_s if tables.count(_SUBMITTED) else None
-    end_s = tables.duration_s if open_jobs(tables) else float(np.max(tables.column(_ENDED, "time_s")))
+    end_s = tables.duration_s if list_open_jobs(tables) else float(np.max(tables.column(_ENDED, "time_s")))
     return max(0.0, end_s - max(tables.warmup_s, min(read_submissions(tables).values())))
 
 
-def _makespan(tables: Tables) -> Measured:
+def _measure_makespan(tables: Tables) -> Measured:
     since = read_submissions(tables)
     if not since:
         return None
-    if open_jobs(tables):
+    if list_open_jobs(tables):
         return AtLeast(tables.duration_s - min(since.values()))
     return float(np.max(rows(tables.columns(_ENDED), app=tuple(since))["time_s"])) - min(since.values())
 
 
-def _energy(tables: Tables) -> Measured:
+def _measure_energy(tables: Tables) -> Measured:
     used = tables.columns("hardware.work_energy")
     if not used:
         return None
     kwh = dict(zip(used["work"].tolist(), (used["joules"] / JOULES_PER_KWH).tolist(), strict=True))
-    ended = _ended(tables, ok=True, settled=True)
+    ended = _select_ended(tables, ok=True, settled=True)
     found = np.array([kwh.get(job, 0.0) for job in ended["app"].tolist()]) if ended else None
-    return _with_open(tables, found, {job: kwh.get(job, 0.0) for job in open_jobs(tables)})
+    return _add_open_jobs(tables, found, {job: kwh.get(job, 0.0) for job in list_open_jobs(tables)})
 
 
-def _master_starts(tables: Tables) -> Durations | None:
+def _measure_master_starts(tables: Tables) -> Durations | None:
     # After a failover the FuxiMaster may find a JobMaster whose start it has not seen.
-    return _time_until(tables, _STARTED, "app", tables.column("fuxi.job_started", "job").tolist())
+    return _measure_time_until(tables, _STARTED, "app", tables.column("fuxi.job_started", "job").tolist())
 
 
-def _time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] = ()) -> Durations | None:
+def _measure_time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] = ()) -> Durations | None:
     """The times from each job's submission until its first fact of ``kind``, whose column ``name`` names the job."""
     since, first = read_submissions(tables), dict[str, float]()
     started = tables.columns(kind)
@@ -189,8 +189,8 @@ def _time_until(tables: Tables, kind: str, name: str, also_past: Iterable[str] =
         first.setdefault(app, time_s)
     waits = [time_s - since[app] for app, time_s in first.items() if app in since and time_s >= tables.warmup_s]
     known = {**first, **dict.fromkeys(also_past)}
-    lasted = {job: tables.duration_s - since_s for job, since_s in open_jobs(tables).items() if job not in known}
-    return _with_open(tables, np.array(waits) if started and since else None, lasted)
+    lasted = {job: tables.duration_s - since_s for job, since_s in list_open_jobs(tables).items() if job not in known}
+    return _add_open_jobs(tables, np.array(waits) if started and since else None, lasted)
 
 
 def _list_totals(tables: Tables, *, with_open: bool = True) -> list[Mapping[str, Column]]:
@@ -200,21 +200,21 @@ def _list_totals(tables: Tables, *, with_open: bool = True) -> list[Mapping[str,
     return [*last, earlier] if earlier else last
 
 
-def _mean(column: str, weight: str, *, with_open: bool = True) -> Callable[[Tables], float | None]:
+def _make_weighted_mean(column: str, weight: str, *, with_open: bool = True) -> Callable[[Tables], float | None]:
     """Return a metric that averages the JobMasters' means in ``column``, weighted by the counts in ``weight``."""
 
-    def measured(tables: Tables) -> float | None:
+    def measure_mean(tables: Tables) -> float | None:
         found = _list_totals(tables, with_open=with_open)
         total = sum(float(np.sum(columns[weight])) for columns in found)
         summed = sum(float(np.sum(columns[column] * columns[weight])) for columns in found)
         return ratio(summed, total)
 
-    return measured
+    return measure_mean
 
 
-def _worker_start(tables: Tables) -> Measured:
+def _measure_worker_start(tables: Tables) -> Measured:
     """Return the mean worker startup time, including still-starting workers if they would raise the mean."""
-    mean, still = _mean("worker_start_s", "workers")(tables), tables.columns(_OPEN)
+    mean, still = _make_weighted_mean("worker_start_s", "workers")(tables), tables.columns(_OPEN)
     starting = float(np.sum(still["starting"])) if still else 0.0
     if not starting:
         return mean
@@ -227,11 +227,11 @@ def _worker_start(tables: Tables) -> Measured:
     return AtLeast((mean * up + lasted_s) / (up + starting))
 
 
-def _overhead(tables: Tables) -> Measured:
+def _measure_overhead(tables: Tables) -> Measured:
     """Return the sum of the three mean overheads (Fuxi paper, table 2) divided by the mean job duration."""
-    took, masters = _completion(tables), _master_starts(tables)
-    workers = _mean("worker_start_s", "workers", with_open=False)(tables)
-    instances = _mean("instance_overhead_s", "attempts", with_open=False)(tables)
+    took, masters = _measure_completion(tables), _measure_master_starts(tables)
+    workers = _make_weighted_mean("worker_start_s", "workers", with_open=False)(tables)
+    instances = _make_weighted_mean("instance_overhead_s", "attempts", with_open=False)(tables)
     if took is None or masters is None or workers is None or instances is None:
         return None
     if not len(took.ended) or not len(masters.ended):
@@ -239,14 +239,14 @@ def _overhead(tables: Tables) -> Measured:
     return (float(np.mean(masters.ended)) + workers + instances) / float(np.mean(took.ended))
 
 
-def _deciding(tables: Tables) -> Measured:
+def _measure_decision_time(tables: Tables) -> Measured:
     earlier_s: defaultdict[str, float] = defaultdict(float)
     for job, time_s in zip(tables.column(_INTERRUPTED, "job"), tables.column(_INTERRUPTED, "deciding_s"), strict=True):
         earlier_s[job] += time_s
     ended = tables.settled(_DECISIONS)
     ended_s = ended["deciding_s"] + [earlier_s[job] for job in ended["job"]] if ended else None
     so_far = {job: time_s + earlier_s[job] for job, time_s in tables.lookup(_OPEN, "job", "deciding_s").items()}
-    return _with_open(tables, ended_s, so_far)
+    return _add_open_jobs(tables, ended_s, so_far)
 
 
 # Sums over instances
@@ -264,19 +264,19 @@ def _count_attempts(select: Callable[[Mapping[str, Column]], Column | slice], ta
     return 0.0 if tables.count("fuxi.job_started") else None
 
 
-def _work(total: Callable[[Tables], float | None], tables: Tables) -> Measured:
+def _measure_work(total: Callable[[Tables], float | None], tables: Tables) -> Measured:
     """Return the metric ``total``, as a lower bound if a load that stopped submitting has unfinished jobs."""
-    found, steady = total(tables), _waited_for(tables, steady=True)
-    return AtLeast(found) if found is not None and any(job not in steady for job in open_jobs(tables)) else found
+    found, steady = total(tables), _list_outstanding(tables, steady=True)
+    return AtLeast(found) if found is not None and any(job not in steady for job in list_open_jobs(tables)) else found
 
 
-def _preempted(tables: Tables) -> Measured:
+def _count_preempted(tables: Tables) -> Measured:
     if not _has_jobs(tables):
         return None
     return _count_attempts(lambda attempts: attempts["reason"] == "taken back", tables) or 0.0
 
 
-def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
+def _measure_locality(columns: tuple[str, ...], tables: Tables) -> Measured:
     places = ("on_machine_bytes", "in_rack_bytes", "off_rack_bytes")
     attempts = tables.columns("fuxi.instance_ended")
     if not attempts:
@@ -289,7 +289,7 @@ def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
     return ratio(sum(counts[place] for place in columns), sum(counts.values()))
 
 
-def _phase(column: str, tables: Tables) -> Measured:
+def _measure_phase(column: str, tables: Tables) -> Measured:
     """Return the fraction of the tasks' elapsed time that went to one phase."""
     columns = tables.settled(_PHASES)
     if not columns:
@@ -298,7 +298,7 @@ def _phase(column: str, tables: Tables) -> Measured:
     return ratio(float(np.sum(columns[column])), total)
 
 
-def _scheduled(tables: Tables) -> float | None:
+def _count_scheduled(tables: Tables) -> float | None:
     if not any(tables.count(kind) for kind in (_DECISIONS, _OPEN, _INTERRUPTED)):
         return None
     last = tables.total(_DECISIONS, "instances") + tables.total(_OPEN, "scheduled")
@@ -320,7 +320,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_submitted_count",
         "",
         "Jobs that the FuxiMaster accepted (fuxi.app_submitted).",
-        _submitted_count,
+        _count_submitted,
         label="jobs accepted",
         category="total",
     ),
@@ -328,7 +328,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_finished_count",
         "",
         "Jobs that succeeded (fuxi.app_ended with ok=true).",
-        partial(_ended_count, True),
+        partial(_count_ended, True),
         label="jobs succeeded",
         category="total",
         better="higher",
@@ -337,7 +337,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_failed_count",
         "",
         "Jobs that failed (fuxi.app_ended with ok=false).",
-        partial(_ended_count, False),
+        partial(_count_ended, False),
         label="failed jobs",
         category="failure",
         better="lower",
@@ -347,7 +347,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.jobs_open_count",
         "",
         "Jobs that were submitted and had not ended when the run did, also those that no FuxiMaster has answered.",
-        _open_count,
+        _count_open,
         label="jobs unfinished at the end",
         category="level",
         better="lower",
@@ -358,7 +358,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Time from the submission by its client to the end of each job that succeeded after the warm-up (fuxi.job_sent, "
         "fuxi.app_ended), the wait for a FuxiMaster included. A job that had not ended counts with the time until the "
         "end of the run, also if no FuxiMaster has answered its load yet.",
-        _completion,
+        _measure_completion,
         label="job completion time",
         category="duration",
         better="lower",
@@ -370,7 +370,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "",
         "fuxi.job_completion_s over the job's critical path (fuxi.job_ended: the longest path through its graph, each "
         "task as long as its longest instance computes). A job that had not ended counts with 1, the minimum.",
-        _slowdown,
+        _measure_slowdown,
         label="job slowdown",
         category="level",
         better="lower",
@@ -383,7 +383,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Time from a job's submission until its first instance starts (fuxi.job_launched less fuxi.job_sent), after "
         "the warm-up; it includes the wait for a FuxiMaster, and the start of its master and of a worker. A job that "
         "had not started counts with the time until the end of the run.",
-        partial(_time_until, kind="fuxi.job_launched", name="job"),
+        partial(_measure_time_until, kind="fuxi.job_launched", name="job"),
         label="job wait and start time",
         category="duration",
         better="lower",
@@ -395,7 +395,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "",
         "As fuxi.job_slowdown_ratio, but a critical path below 10 s counts as 10 s, so that the shortest jobs do not "
         "dominate the mean; at least 1 (Feitelson et al., JSSPP 1997).",
-        _bounded_slowdown,
+        _measure_bounded_slowdown,
         label="bounded slowdown of jobs",
         category="level",
         better="lower",
@@ -406,7 +406,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the first submission of a job until the last has ended (fuxi.job_sent, fuxi.app_ended); a lower "
         "bound if some had not ended.",
-        _makespan,
+        _measure_makespan,
         label="makespan of all jobs",
         category="duration",
         better="lower",
@@ -417,7 +417,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Energy of the computing of each job that succeeded after the warm-up, backup and failed instances included "
         "(hardware.work_energy): for each core and second, a core's part of the power of a fully loaded machine, "
         "without GPUs. A job that had not ended counts with its energy so far.",
-        _energy,
+        _measure_energy,
         label="energy per job",
         category="level",
         better="lower",
@@ -428,7 +428,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "s",
         "Time from a job's submission until its first JobMaster runs (fuxi.app_started less fuxi.job_sent), after "
         "the warm-up. A job without a JobMaster counts with the time until the end of the run.",
-        _master_starts,
+        _measure_master_starts,
         label="JobMaster start time",
         category="duration",
         better="lower",
@@ -440,7 +440,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Mean time from a worker's start command until it is ready, over all workers of jobs that ended after the "
         "warm-up or had not ended (fuxi.job_ended, fuxi.job_open). Workers that were not ready at the end of the run "
         "count once they have taken longer than that mean; it is then a lower bound.",
-        _worker_start,
+        _measure_worker_start,
         label="worker start time",
         category="duration",
         better="lower",
@@ -450,7 +450,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "s",
         "Mean difference between the time of an attempt as its JobMaster saw it and its time on the worker, over "
         "attempts that ended (fuxi.job_ended, fuxi.job_open).",
-        _mean("instance_overhead_s", "attempts"),
+        _make_weighted_mean("instance_overhead_s", "attempts"),
         label="overhead per task instance",
         category="duration",
         better="lower",
@@ -461,7 +461,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "The sum of the means of fuxi.job_master_start_s, fuxi.worker_start_s and fuxi.instance_overhead_s over the mean "
         "of fuxi.job_completion_s, as in table 2 of the Fuxi paper. Only over what had ended: a ratio of two lower "
         "bounds is no bound.",
-        _overhead,
+        _measure_overhead,
         label="scheduling overhead of jobs",
         category="level",
         better="lower",
@@ -479,7 +479,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "",
         "Attempts to run task instances under any JobMaster, reruns and backups included (fuxi.instance_ended, "
         "fuxi.instance_abandoned, fuxi.instance_open).",
-        partial(_work, partial(_count_attempts, lambda _: slice(None))),
+        partial(_measure_work, partial(_count_attempts, lambda _: slice(None))),
         label="task attempts",
         category="total",
         better="lower",
@@ -488,7 +488,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.reruns_count",
         "",
         "Attempts beyond the first of each task instance, backups not counted (fuxi.attempts_count).",
-        partial(_work, partial(_count_attempts, mark_reruns)),
+        partial(_measure_work, partial(_count_attempts, mark_reruns)),
         label="task reruns",
         category="total",
         better="lower",
@@ -498,7 +498,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "",
         "Attempts that were stopped because the FuxiMaster took their resources back, for a higher priority, a quota or "
         "a drain (fuxi.instance_ended).",
-        _preempted,
+        _count_preempted,
         label="preempted task attempts",
         category="total",
         better="lower",
@@ -518,7 +518,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.backups_count",
         "",
         "Attempts that were started as backups of slow task instances (fuxi.attempts_count).",
-        partial(_work, partial(_count_attempts, itemgetter("backup"))),
+        partial(_measure_work, partial(_count_attempts, itemgetter("backup"))),
         label="backup task instances",
         category="total",
         headline=True,
@@ -528,7 +528,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the bytes that finished instances read from files which did not cross the network "
         "(fuxi.instance_ended), without the jobs that ended during the warm-up.",
-        partial(_near, ("on_machine_bytes",)),
+        partial(_measure_locality, ("on_machine_bytes",)),
         label="machine-local input bytes",
         category="share",
         better="higher",
@@ -539,7 +539,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "ratio",
         "Share of the bytes that finished instances read from files which did not leave their rack "
         "(fuxi.instance_ended), without the jobs that ended during the warm-up.",
-        partial(_near, ("on_machine_bytes", "in_rack_bytes")),
+        partial(_measure_locality, ("on_machine_bytes", "in_rack_bytes")),
         label="rack-local input bytes",
         unknown_with=(RACK_UNKNOWN,),
         category="share",
@@ -551,7 +551,7 @@ JOB_METRICS: tuple[Metric, ...] = (
             "ratio",
             f"Share of the tasks' elapsed time that went to {description}. Each moment is shared equally among a task's "
             "busy workers. Over tasks that ended after the warm-up or had not ended (fuxi.task_phases).",
-            partial(_phase, f"{phase}_s"),
+            partial(_measure_phase, f"{phase}_s"),
             label=f"task time in {phase} phase",
             category="share",
         )
@@ -563,7 +563,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Simulated time that the JobMasters of each job spent deciding which worker gets which instance, waiting for a "
         "core included; simultaneous decisions count once (fuxi.job_decisions). Over jobs that ended after the warm-up; "
         "a job that had not ended counts with its time so far (fuxi.job_open).",
-        _deciding,
+        _measure_decision_time,
         label="JobMaster scheduling time",
         category="duration",
         better="lower",
@@ -573,7 +573,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.instances_scheduled_count",
         "",
         "Instances that JobMasters gave to workers, backups and reruns included (fuxi.job_decisions, fuxi.job_open).",
-        partial(_work, _scheduled),
+        partial(_measure_work, _count_scheduled),
         label="task instances scheduled",
         category="total",
     ),

@@ -26,15 +26,15 @@ STAGING = "/fuxi/_temporary/"
 _EXTENSION = ".tmp"
 
 
-def staging_directory(app: str) -> str:
+def format_staging_directory(app: str) -> str:
     """Return the directory, ending in a slash, to which a job's attempts write."""
     return f"{STAGING}{app}/"
 
 
-def staged_file(app: str, piece: Piece) -> str:
+def format_staged_path(app: str, piece: Piece) -> str:
     """Return the path to which an attempt writes."""
     task, instance, attempt = piece
-    return f"{staging_directory(app)}part-{instance:06d}.{task}.{attempt}{_EXTENSION}"
+    return f"{format_staging_directory(app)}part-{instance:06d}.{task}.{attempt}{_EXTENSION}"
 
 
 def is_output_of(app: str, path: str) -> bool:
@@ -52,7 +52,7 @@ def plan_commit(app: str, tasks: Sequence[TaskMaster]) -> dict[str, str]:
     for task in tasks:
         if directory := task.plan.output_path:
             for instance, attempt in enumerate(task.table.attempt):
-                staged = staged_file(app, (task.number, instance, attempt))
+                staged = format_staged_path(app, (task.number, instance, attempt))
                 final_paths[staged] = f"{directory}/part-{instance:06d}.{quote(app)}@{task.number}"
     return final_paths
 
@@ -84,6 +84,6 @@ def commit_files(
             if not (yield from client.exists(final_path)):
                 raise
 
-    staged = yield from list_paths(client, staging_directory(app))
+    staged = yield from list_paths(client, format_staging_directory(app))
     renames = select_renames(staged, final_paths)
     yield from run_in_batches(sim, [rename(path, final_path) for path, final_path in renames.items()])

@@ -56,7 +56,7 @@ class PendingInstances:
     def _line_up(self, instance: int, *, first: bool) -> None:
         """Add an instance to the queues of the machines and racks that hold its input."""
         racks: dict[int, None] = {}
-        for machine in self.places_of(instance):
+        for machine in self.get_input_machines(instance):
             line = self._by_machine.setdefault(machine, deque())
             (line.appendleft if first else line.append)(instance)
             racks[self._racks[machine]] = None
@@ -64,26 +64,26 @@ class PendingInstances:
             line = self._by_rack.setdefault(rack, deque())
             (line.appendleft if first else line.append)(instance)
 
-    def take(self, machine: int, may: May) -> int | None:
+    def take(self, machine: int, may_run: May) -> int | None:
         """Dequeue an instance for a worker on ``machine``; return None if none may run."""
         if not self._waits:
             return None
         if self._uses_places:
             line = self._by_machine.get(machine)
-            if line is not None and (found := self._first(line, 1, may)):
+            if line is not None and (found := self._take_first(line, 1, may_run)):
                 return found[0]
             line = self._by_rack.get(self._racks[machine])
-            if line is not None and (found := self._first(line, 1, may)):
+            if line is not None and (found := self._take_first(line, 1, may_run)):
                 return found[0]
-        found = self._first(self._order, 1, may)
+        found = self._take_first(self._order, 1, may_run)
         return found[0] if found else None
 
-    def take_oldest(self, count: int, may: May) -> list[int]:
+    def take_oldest(self, count: int, may_run: May) -> list[int]:
         """Dequeue up to ``count`` instances, longest-waiting first."""
-        return self._first(self._order, count, may)
+        return self._take_first(self._order, count, may_run)
 
-    def places_of(self, instance: int) -> Sequence[int]:
-        """The machines with an instance's input."""
+    def get_input_machines(self, instance: int) -> Sequence[int]:
+        """Return the machines with an instance's input."""
         return self._places[instance] if self._places else ()
 
     def is_at(self, machine: int) -> bool:
@@ -94,14 +94,14 @@ class PendingInstances:
         """Remove an instance that does not wait any more."""
         self._waits.pop(instance, None)
 
-    def _first(self, line: deque[int], count: int, may: May) -> list[int]:
+    def _take_first(self, line: deque[int], count: int, may_run: May) -> list[int]:
         passed: list[int] = []
         found: list[int] = []
         while line and count > 0:
             instance = line.popleft()
             if instance not in self._waits:
                 continue
-            if may is None or may(instance):
+            if may_run is None or may_run(instance):
                 del self._waits[instance]
                 found.append(instance)
                 count -= 1
@@ -111,7 +111,7 @@ class PendingInstances:
             line.extendleft(reversed(passed))
         return found
 
-    def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
+    def compute_preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
         """Return how many workers to prefer on each machine, for up to ``maximum`` waiting instances.
 
         Each instance prefers one machine that stores its input, chosen to spread the load. With ``every_replica``, the

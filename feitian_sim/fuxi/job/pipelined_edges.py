@@ -41,7 +41,7 @@ class PipelinedEdges:
 
     def check(self, now_ns: int) -> list[Worker]:
         """Return the consumer workers to stop so that starved producers can get workers."""
-        gone: list[Worker] = []
+        victims: list[Worker] = []
         for number, consumers in self._consumers.items():
             if not self._is_short(number):
                 self._since.pop(number, None)
@@ -53,7 +53,7 @@ class PipelinedEdges:
                 continue
             self._since[number] = now_ns
             self.starving[number] = None
-            there = [worker for other in consumers for worker in self._tasks[other].workers.values()]
-            there.sort(key=lambda worker: (worker.instance != NONE, -worker.given_ns, -worker.number))
-            gone += there[: self._tasks[number].requested]
-        return gone
+            candidates = [worker for other in consumers for worker in self._tasks[other].workers.values()]
+            candidates.sort(key=lambda worker: (worker.instance != NONE, -worker.given_ns, -worker.number))
+            victims += candidates[: self._tasks[number].requested]
+        return victims

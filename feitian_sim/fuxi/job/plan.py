@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from feitian_sim.fuxi.job.data_program import DataProgram, JobCommitter
 from feitian_sim.fuxi.job.description import JobDescription, Pattern, TaskConfig
 from feitian_sim.fuxi.job.external_sort import ExternalSort
-from feitian_sim.fuxi.job.graph import order_of
-from feitian_sim.fuxi.job.program import TaskProgram, key_of
+from feitian_sim.fuxi.job.graph import sort_tasks
+from feitian_sim.fuxi.job.program import TaskProgram, format_program_key
 from feitian_sim.fuxi.messages import Gang, Preference, UnitDemand
 from feitian_sim.fuxi.progress import JobProgress, TaskProgress
 from feitian_sim.fuxi.resources import Dimensions, Vector, fits
@@ -96,7 +96,7 @@ class TaskPlan:
         """Whether it states a time, a rate or a program."""
         return self.fixed_ns != 0 or self.rate_bytes_per_s > 0 or self.program is not None
 
-    def demand(
+    def build_demand(
         self, unit: int, delta: int, avoid: tuple[str, ...] | None = None, preferences: tuple[Preference, ...] = ()
     ) -> UnitDemand:
         """Return the request for ``delta`` more of its workers, which are the resource unit ``unit``."""
@@ -129,7 +129,7 @@ class JobPlan:
         """Whether all its tasks are gangs. As in a batch system, its master then takes no resources."""
         return all(task.is_gang for task in self.tasks)
 
-    def longest_path_ns(self, durations_ns: Sequence[int]) -> int:
+    def compute_critical_path_ns(self, durations_ns: Sequence[int]) -> int:
         """Return the length of the critical path if the tasks take ``durations_ns``, a lower bound on the job's time."""
         ends_ns: list[int] = []
         for task, duration_ns in zip(self.tasks, durations_ns, strict=True):
@@ -156,7 +156,7 @@ class JobPlan:
             )
         )
 
-    def noted(self) -> list[int]:
+    def count_snapshot_integers(self) -> list[int]:
         """Return, per task, how many integers the snapshot stores for each instance (0 or 1).
 
         The integer is the machine that stores the instance's output, or the number of the attempt that wrote its Pangu
@@ -171,7 +171,7 @@ class JobPlan:
         return sum([task.instances for task in self.tasks])
 
 
-def plan_of(
+def build_plan(
     job: JobDescription,
     dimensions: Dimensions,
     machines: Sequence[Vector],
@@ -181,16 +181,16 @@ def plan_of(
 
     ``programs`` maps references to user-defined programs. Raises :class:`ScenarioError` naming the task.
     """
-    order = order_of({name: tuple(task.after) for name, task in job.tasks.items()})
+    order = sort_tasks({name: tuple(task.after) for name, task in job.tasks.items()})
     place = {name: number for number, name in enumerate(order)}
     tasks = []
     for name in order:
         task = job.tasks[name]
         where = f"job {job.name}, task {name}"
-        vector = _vector(task, dimensions, machines, where)
-        program = _program(job, task, programs or {}, where)
+        vector = _build_vector(task, dimensions, machines, where)
+        program = _find_program(job, task, programs or {}, where)
         edges = tuple(EdgePlan(place[other], edge.mode == "stream", edge.pattern) for other, edge in task.after.items())
-        tasks.append(_task(job, name, task, vector, edges, program))
+        tasks.append(_plan_task(job, name, task, vector, edges, program))
     return JobPlan(job.name, tuple(tasks), job.user, job.group or job.user, job.priority)
 
 
@@ -213,7 +213,7 @@ def _find_output_path(job: JobDescription, name: str) -> str:
     return (output.path.rstrip("/") or f"/fuxi/{job.name}/{name}") if output.to == "pangu" else ""
 
 
-def _task(
+def _plan_task(
     job: JobDescription,
     name: str,
     task: TaskConfig,
@@ -244,7 +244,7 @@ def _task(
         failure_ratio=task.failures,
         priority=job.priority if task.priority is None else task.priority,
         program=program,
-        sort=_sort(task),
+        sort=_plan_sort(task),
         is_gang=task.gang,
         requested_ns=task.requested_time or 0,
         checkpoints=_plan_checkpoints(task),
@@ -257,7 +257,7 @@ def _plan_checkpoints(task: TaskConfig) -> CheckpointPlan | None:
     return CheckpointPlan(every_ns=task.checkpoint_every, cost_ns=task.checkpoint_cost, restore_ns=task.restore_cost)
 
 
-def _sort(task: TaskConfig) -> ExternalSort | None:
+def _plan_sort(task: TaskConfig) -> ExternalSort | None:
     sort = task.sort
     if sort is None:
         return None
@@ -265,7 +265,7 @@ def _sort(task: TaskConfig) -> ExternalSort | None:
     return ExternalSort(max(1, memory), sort.fan_in, sort.read, sort.part or 0, sort.moves)
 
 
-def _vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector], where: str) -> Vector:
+def _build_vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector], where: str) -> Vector:
     try:
         vector = dimensions.vector(task.resources.amounts())
     except KeyError as error:
@@ -285,17 +285,21 @@ def _vector(task: TaskConfig, dimensions: Dimensions, machines: Sequence[Vector]
     )
 
 
-def _program(job: JobDescription, task: TaskConfig, programs: Mapping[str, object], where: str) -> TaskProgram | None:
+def _find_program(
+    job: JobDescription, task: TaskConfig, programs: Mapping[str, object], where: str
+) -> TaskProgram | None:
     if task.program is None:
         return None
-    own = programs.get(key_of(task.program))
+    own = programs.get(format_program_key(task.program))
     if own is None:
-        raise ScenarioError(f"{where}: {key_of(task.program)} is not loaded")
+        raise ScenarioError(f"{where}: {format_program_key(task.program)} is not loaded")
     if not isinstance(own, TaskProgram):
-        raise ScenarioError(f"{where}: {key_of(task.program)} has no compute_ns(instance) and output_bytes(instance)")
+        raise ScenarioError(
+            f"{where}: {format_program_key(task.program)} has no compute_ns(instance) and output_bytes(instance)"
+        )
     if isinstance(own, DataProgram):
         for name, edge in task.after.items():
             if edge.mode == "stream" or job.tasks[name].output.to == "pangu":
-                reads = f"{key_of(task.program)} runs on data: it reads {name} when that is done, and from local disks"
+                reads = f"{format_program_key(task.program)} runs on data: it reads {name} when that is done, and from local disks"
                 raise ScenarioError(f"{where}: {reads}. Write a barrier, and let {name} leave its output local")
     return own

@@ -101,12 +101,12 @@ def is_reference(value: Any) -> bool:
     return isinstance(kind, str) and _REFERENCE.match(kind) is not None
 
 
-def key_of(value: Reference) -> str:
+def format_program_key(value: Reference) -> str:
     """Return the string key under which a program and its options are stored among the loaded programs."""
     return value if isinstance(value, str) else json.dumps(value, sort_keys=True)
 
 
-def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceView) -> int:
+def ask_amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceView) -> int:
     """Call ``method`` of ``program`` and return its non-negative integer result. Raises :class:`ScenarioError`."""
     reported = getattr(program, method)(instance)
     try:
@@ -123,7 +123,7 @@ def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceView
     )
 
 
-def failure(program: MayFail, instance: InstanceView, attempt: int) -> str:
+def ask_failure(program: MayFail, instance: InstanceView, attempt: int) -> str:
     """The error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
     reported = program.failure(instance, attempt)
     if not isinstance(reported, str):

@@ -32,14 +32,14 @@ class RunMerge:
 
     def start(self, input_bytes: int) -> None:
         """Start sorting ``input_bytes`` of input."""
-        spilled_bytes = self._sort.spilled_bytes(input_bytes)
+        spilled_bytes = self._sort.count_spilled_bytes(input_bytes)
         if not spilled_bytes:
             self._done("")
             return
         machine = self._context.machine
-        count = max(1, min(len(machine.disks), self._sort.runs(input_bytes)))
+        count = max(1, min(len(machine.disks), self._sort.count_runs(input_bytes)))
         share = -(-spilled_bytes // count)
-        disks = [disk for disk in (self._outputs.disk_for(machine, share) for _ in range(count)) if disk is not None]
+        disks = [disk for disk in (self._outputs.choose_disk(machine, share) for _ in range(count)) if disk is not None]
         if len(disks) < count:
             self._done("no disk of the machine has room for the sorted runs")
             return
@@ -48,8 +48,8 @@ class RunMerge:
             self._transfer(disk, share, disk.write_links, partial(self._read, disk, share))
 
     def _read(self, disk: Disk, size_bytes: int) -> None:
-        then = partial(self._transfer, disk, size_bytes, disk.read_links, self._ended)
-        disk.position(self._sort.reads(size_bytes) - 1, self._context.owner, then, self._failed)
+        then = partial(self._transfer, disk, size_bytes, disk.read_links, self._on_disk_done)
+        disk.position(self._sort.count_reads(size_bytes) - 1, self._context.owner, then, self._on_disk_failed)
 
     def _transfer(self, disk: Disk, size_bytes: int, links: tuple[int, ...], then: Callable[[], object]) -> None:
         self._context.datacenter.network.transfer(
@@ -59,15 +59,15 @@ class RunMerge:
             disks_write=links,
             owner=self._context.owner,
             on_done=lambda _: then(),
-            on_fail=lambda _flow, reason: self._failed(reason),
+            on_fail=lambda _flow, reason: self._on_disk_failed(reason),
         )
 
-    def _ended(self) -> None:
+    def _on_disk_done(self) -> None:
         self._left -= 1
         if self._left == 0:
             self._done("")
 
-    def _failed(self, reason: str) -> None:
+    def _on_disk_failed(self, reason: str) -> None:
         if self._left > 0:
             self._left = -1
             self._done(f"a disk does not keep the sorted runs: {reason}")

@@ -88,7 +88,7 @@ class Offer:
         self.mean_bytes = max(1, self.total_bytes // max(1, len(sizes)))
         self._by_machine: list[tuple[int, int]] | None = None
 
-    def by_machine(self) -> list[tuple[int, int]]:
+    def sum_by_machine(self) -> list[tuple[int, int]]:
         """The machines with outputs, and the bytes on each."""
         if self._by_machine is None:
             if not len(self.machines):
@@ -103,9 +103,9 @@ class Offer:
     @property
     def meets_others(self) -> bool:
         """Whether its fetches meet those of other consumers at random. On a single machine they take turns."""
-        return not self.is_one_to_one and len(self.by_machine()) > 1
+        return not self.is_one_to_one and len(self.sum_by_machine()) > 1
 
-    def of(self, machine: int) -> list[int]:
+    def list_instances_on(self, machine: int) -> list[int]:
         """Instances whose output is on a machine."""
         found: list[int] = self.instances[self.machines == machine].tolist()
         return found
@@ -185,7 +185,7 @@ class Shuffles:
         ``consumers`` is the total number of consumers. ``parts`` says how the outputs are read; None means sequentially,
         without seeks.
         """
-        sources = offer.by_machine()
+        sources = offer.sum_by_machine()
         if not sources:
             owner.run(done, ())
         elif len(sources) * consumers > self.config.bundle_above and not offer.is_hot:
@@ -201,7 +201,7 @@ class Shuffles:
         datacenter = self._datacenter
         silent = []
         missing = []
-        for index, _ in offer.by_machine():
+        for index, _ in offer.sum_by_machine():
             if not datacenter.network.can_transfer(datacenter.machines[index], machine):
                 silent.append(index)
             elif self.is_missing(offer, index):
@@ -220,7 +220,9 @@ class Shuffles:
     def is_missing(self, offer: Offer, machine: int) -> bool:
         """Return the answer of a reachable machine: whether it has lost any of its outputs in ``offer``."""
         outputs = self.outputs
-        return outputs.is_affected(machine) and not outputs.has_all(offer.app, machine, offer.task, offer.of(machine))
+        return outputs.is_affected(machine) and not outputs.has_all(
+            offer.app, machine, offer.task, offer.list_instances_on(machine)
+        )
 
 
 class _Pull:
@@ -250,7 +252,7 @@ class _Pull:
         self._done = done
         self._parts = parts
         self._on_silent = on_silent
-        sources = offer.by_machine()
+        sources = offer.sum_by_machine()
         # Consumers start with different machines: each with the machine after its own.
         first = next((place for place, (index, _) in enumerate(sources) if index >= machine.index), 0)
         self._waiting = deque(sources[first:] + sources[:first])
@@ -260,9 +262,9 @@ class _Pull:
     def start(self) -> None:
         """Start as many transfers as may run concurrently."""
         for _ in range(min(self._shuffles.config.fetches, len(self._waiting))):
-            self._next()
+            self._start_next()
 
-    def _next(self) -> None:
+    def _start_next(self) -> None:
         if not self._waiting:
             if not self._active:
                 self._done(tuple(self._lost))
@@ -281,21 +283,23 @@ class _Pull:
                 _REQUEST_BYTES,
                 owner=self._owner,
                 on_done=lambda _: self._request(source, size_bytes),
-                on_fail=lambda _flow, _reason: self._failed(source.index),
+                on_fail=lambda _flow, _reason: self._on_stalled(source.index),
             )
         elif reads := self._plan_reads(source.index, size_bytes):
             self._fetch(source, reads)
         else:
             # One round trip to the producer's machine, which replies that the output is missing.
             round_trip_ns = 2 * network.message_latency_ns(self._machine, source, _REQUEST_BYTES)
-            self._owner.call_later(round_trip_ns, self._ended, source.index)
+            self._owner.call_later(round_trip_ns, self._on_fetch_ended, source.index)
 
     def _plan_reads(self, index: int, size_bytes: int) -> list[_Read]:
         """Return the reads that fetch the ``size_bytes`` of machine ``index``; none if its outputs are gone."""
         offer, outputs = self._offer, self._shuffles.outputs
         by_disk: Counter[Disk] = Counter()
-        for instance, part_bytes in zip(offer.of(index), offer.sizes[offer.machines == index].tolist(), strict=True):
-            if part_bytes and (disk := outputs.disk_of(offer.app, index, offer.task, instance)) is not None:
+        for instance, part_bytes in zip(
+            offer.list_instances_on(index), offer.sizes[offer.machines == index].tolist(), strict=True
+        ):
+            if part_bytes and (disk := outputs.find_disk(offer.app, index, offer.task, instance)) is not None:
                 by_disk[disk] += part_bytes
         shares = list(by_disk.items())
         if not shares:
@@ -333,7 +337,7 @@ class _Pull:
         (disk, size_bytes, moves), *rest = reads
 
         def fail(*_: object) -> None:
-            self._failed(source.index)
+            self._on_stalled(source.index)
 
         def transfer() -> None:
             flow = self._datacenter.network.transfer(
@@ -343,7 +347,7 @@ class _Pull:
                 disks_read=() if disk is None else disk.read_links,
                 contiguous_bytes=min(size_bytes, self._parts.contiguous_bytes(self._offer)) if self._parts else 1,
                 owner=self._owner,
-                on_done=lambda _: self._fetch(source, rest) if rest else self._ended(source.index),
+                on_done=lambda _: self._fetch(source, rest) if rest else self._on_fetch_ended(source.index),
                 on_fail=fail,
             )
             self._datacenter.transfer_meter.track(flow, JOB_SHUFFLE)
@@ -353,18 +357,18 @@ class _Pull:
         else:
             disk.position(moves - 1, self._owner, transfer, fail)
 
-    def _failed(self, index: int) -> None:
+    def _on_stalled(self, index: int) -> None:
         """Handle a stalled transfer."""
         self._on_silent(index)
         self._lost.append(index)
         self._active -= 1
-        self._next()
+        self._start_next()
 
-    def _ended(self, index: int) -> None:
+    def _on_fetch_ended(self, index: int) -> None:
         if self._shuffles.is_missing(self._offer, index):
             self._lost.append(index)
         self._active -= 1
-        self._next()
+        self._start_next()
 
 
 @dataclass(slots=True)
@@ -471,7 +475,7 @@ class Bundles:
         batch.local_disk_bytes += work.machine_bytes.item(machine.index)
         for rack, moves in work.rack_moves.items():
             batch.moves[rack] = batch.moves.get(rack, 0) + moves
-        fetches = min(self._config.fetches, len(offer.by_machine()))
+        fetches = min(self._config.fetches, len(offer.sum_by_machine()))
         streams = fetches * weigh_stream(parts.contiguous_bytes(offer)) if parts is not None and work.rack_bytes else 0.0
         batch.streams += streams
         self._streams += streams
@@ -481,7 +485,7 @@ class Bundles:
             readers.fetches += fetches
             readers.streams += streams
         batch.machines[machine.index] += offer.total_bytes
-        for index, size_bytes in offer.by_machine():
+        for index, size_bytes in offer.sum_by_machine():
             rack = int(self._racks[index])
             batch.total_bytes[rack] = batch.total_bytes.get(rack, 0) + size_bytes
             if index == machine.index:
@@ -490,7 +494,7 @@ class Bundles:
 
     def _estimate_disk_work(self, offer: Offer, parts: Parts | None) -> _DiskWork:
         work = _DiskWork(machine_bytes=np.zeros_like(self._racks), rack_bytes=Counter(), rack_moves=defaultdict(float))
-        for machine, size_bytes in offer.by_machine():
+        for machine, size_bytes in offer.sum_by_machine():
             misses = estimate_misses(self._local_outputs, offer, machine, parts)
             if disk_bytes := round(size_bytes * misses.bytes_ratio):
                 rack = self._racks.item(machine)
@@ -511,7 +515,7 @@ class Bundles:
         if left_ns > 0:
             self._owner.call_later(left_ns, self._close_window, rack, opened_ns)
         else:
-            self._go(rack)
+            self._start_batch(rack)
 
     def _compute_least_ns(self, rack: int, batch: _Batch) -> float:
         """Return the time that a batch needs in an idle cell for its disk reads, its NICs or a link between racks."""
@@ -528,7 +532,7 @@ class Bundles:
         times_s += [size_bytes / self._rates.item(2, machine) for machine, size_bytes in batch.machines.items()]
         return max(max(times_s) * SECOND, disks_ns / (len(batch.callbacks) * self._config.fetches))
 
-    def _go(self, rack: int) -> None:
+    def _start_batch(self, rack: int) -> None:
         batch = self._gathering.pop(rack)
         outputs = self._resize_links(batch)
         byte_ns = self._compute_disk_byte_ns(batch)
@@ -549,7 +553,7 @@ class Bundles:
         batch.left += 1
         for source in batch.total_bytes:
             self._start_flows(batch, source, rack)
-        self._ended(batch)
+        self._on_part_ended(batch)
 
     def _start_flows(self, batch: _Batch, source: int, rack: int) -> None:
         """Start the bundles and the seeks by which a batch in ``rack`` fetches from the rack ``source``."""
@@ -623,7 +627,7 @@ class Bundles:
                 readers,
                 machines_ns=machines_ns,
                 outputs=np.bincount(self._outputs[task] + 1, minlength=len(self._racks) + 1)[1:],
-                done=lambda: self._ended(batch),
+                done=lambda: self._on_part_ended(batch),
             )
 
     def _compute_disk_byte_ns(self, batch: _Batch) -> FloatArray:
@@ -724,14 +728,14 @@ class Bundles:
         nics: tuple[int, ...] = ()
         if target is not None:
             way = network.topology.between_racks(source, target, self.started)
-            nics = (self._link(source, "cards-up"), *way, self._link(target, "cards-down"))
+            nics = (self._get_link(source, "cards-up"), *way, self._get_link(target, "cards-down"))
         self.started += 1
         reads_disks = not is_cached and any(machine.disks for machine in self._datacenter.racks[source].machines)
-        links = (self._link(source, "disks"), *nics) if reads_disks else nics
+        links = (self._get_link(source, "disks"), *nics) if reads_disks else nics
         if source in batch.moves and reads_disks:
-            links = (self._link(source, "heads"), *links)
+            links = (self._get_link(source, "heads"), *links)
 
-        def again(_flow: Any, _reason: str) -> None:
+        def resend(_flow: Any, _reason: str) -> None:
             # The flow made no progress for long; there may be another path by now.
             self._send(batch, source, target, size_bytes, weight=weight, cap_bps=cap_bps, is_cached=is_cached)
 
@@ -741,8 +745,8 @@ class Bundles:
             cap_bps=max(8, cap_bps),
             weight=max(weight, 1e-6),
             owner=self._owner,
-            on_done=lambda _: self._ended(batch),
-            on_fail=again,
+            on_done=lambda _: self._on_part_ended(batch),
+            on_fail=resend,
         )
         batch.flows.append(flow)
         self._datacenter.transfer_meter.track(flow, JOB_SHUFFLE)
@@ -757,23 +761,23 @@ class Bundles:
         shares = [(one_of[model], moves * count // len(disks)) for model, count in counts.items()]
         size_bytes = sum(disk.config.positioning_bytes(times) for disk, times in shares)
 
-        def moved(_: object) -> None:
+        def on_seeks_done(_: object) -> None:
             for disk, times in shares:
                 disk.add_moves(times)
-            self._ended(batch)
+            self._on_part_ended(batch)
 
         if size_bytes:
             batch.left += 1
             self._datacenter.network.transfer_over(
-                (self._link(source, "heads"),),
+                (self._get_link(source, "heads"),),
                 size_bytes,
                 weight=max(weight, 1e-6),
                 owner=self._owner,
-                on_done=moved,
-                on_fail=lambda _flow, _reason: self._ended(batch),
+                on_done=on_seeks_done,
+                on_fail=lambda _flow, _reason: self._on_part_ended(batch),
             )
 
-    def _ended(self, batch: _Batch) -> None:
+    def _on_part_ended(self, batch: _Batch) -> None:
         batch.left -= 1
         if not batch.left:
             self._batches -= 1
@@ -792,7 +796,7 @@ class Bundles:
         else:
             self._unfinished.pop(batch, None)
 
-    def _link(self, rack: int, what: str) -> int:
+    def _get_link(self, rack: int, what: str) -> int:
         """One aggregate link for the disks, the disk heads, or the NICs that a rack's bundles use."""
         link = self._links.get((rack, what))
         if link is None:

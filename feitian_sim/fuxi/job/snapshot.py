@@ -43,7 +43,7 @@ class Snapshot:
     number: int
     tasks: tuple[TaskRecord, ...]
 
-    def encoded(self) -> bytes:
+    def encode(self) -> bytes:
         """The snapshot as bytes."""
         parts = [_HEAD.pack(self.attempt, self.number, len(self.tasks))]
         for task in self.tasks:
@@ -61,7 +61,7 @@ class Snapshot:
         return b"".join(parts)
 
 
-def decoded(data: bytes) -> Snapshot:
+def decode_snapshot(data: bytes) -> Snapshot:
     """Decode a snapshot from ``data``."""
     attempt, number, tasks = _HEAD.unpack_from(data)
     at = _HEAD.size
@@ -87,14 +87,14 @@ def decoded(data: bytes) -> Snapshot:
     return Snapshot(attempt, number, tuple(records))
 
 
-def largest_bytes(tasks: Sequence[tuple[int, int]]) -> int:
+def compute_max_bytes(tasks: Sequence[tuple[int, int]]) -> int:
     """Return the maximum snapshot size for tasks given as (instance count, integers stored per instance)."""
     return _HEAD.size + sum(_TASK.size + -(-count // 8) + 4 * numbers * count for count, numbers in tasks)
 
 
-def too_large(tasks: Sequence[tuple[int, int]]) -> str:
+def check_snapshot_size(tasks: Sequence[tuple[int, int]]) -> str:
     """Return an error message if the snapshot for ``tasks`` might not fit in a Nuwa file, otherwise ""."""
-    size = largest_bytes(tasks)
+    size = compute_max_bytes(tasks)
     if size <= LARGEST_BYTES:
         return ""
     instances = sum(count for count, _ in tasks)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from feitian_sim.fuxi.job.snapshot import Snapshot, decoded
+from feitian_sim.fuxi.job.snapshot import Snapshot, decode_snapshot
 from feitian_sim.fuxi.ports import ENDED, SNAPSHOTS
 from feitian_sim.kernel import Owner
 from feitian_sim.nuwa.client import NuwaClient
@@ -57,11 +57,11 @@ class SnapshotFile:
     def claim(self, then: Callable[[Snapshot | None], object]) -> None:
         """Take over the file and fence earlier JobMasters. Calls ``then`` with their snapshot, or None."""
 
-        def found(before: Snapshot | None) -> None:
+        def on_read(before: Snapshot | None) -> None:
             tasks = before.tasks if before is not None else ()
             claimed = Snapshot(self._attempt, before.number if before is not None else 0, tasks)
 
-            def done(answer: Answer) -> None:
+            def on_written(answer: Answer) -> None:
                 if answer.ok:
                     then(before if tasks else None)
                 elif answer.error == "no-parent":
@@ -70,33 +70,33 @@ class SnapshotFile:
                     # The previous attempt has written meanwhile: its write counts.
                     self.claim(then)
                 else:
-                    self._again(answer, lambda: self.claim(then))
+                    self._retry(answer, lambda: self.claim(then))
 
-            self._file.write(claimed.encoded(), done)
+            self._file.write(claimed.encode(), on_written)
 
-        self._read(found)
+        self._read(on_read)
 
     def _read(self, then: Callable[[Snapshot | None], object]) -> None:
         """Read the stored snapshot; if a newer JobMaster wrote it, report that this one has been replaced."""
 
-        def answered(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             if answer.error == "no-node":
                 then(None)
             elif not answer.ok:
-                self._again(answer, lambda: self._read(then))
+                self._retry(answer, lambda: self._read(then))
             else:
-                snapshot = decoded(answer.value)
+                snapshot = decode_snapshot(answer.value)
                 if snapshot.attempt > self._attempt:
                     self._replaced()
                 else:
                     then(snapshot)
 
-        self._file.read(answered)
+        self._file.read(on_answer)
 
     def write(self, snapshot: Snapshot, then: Callable[[], object]) -> None:
         """Make a snapshot durable, then call ``then``, unless this JobMaster has been replaced."""
 
-        def done(answer: Answer) -> None:
+        def on_written(answer: Answer) -> None:
             if answer.ok:
                 self.writes += 1
                 then()
@@ -105,14 +105,14 @@ class SnapshotFile:
             elif answer.error in _MOVED:
                 self._check(snapshot, then)
             else:
-                self._again(answer, lambda: self._check(snapshot, then))
+                self._retry(answer, lambda: self._check(snapshot, then))
 
-        self._file.write(snapshot.encoded(), done)
+        self._file.write(snapshot.encode(), on_written)
 
     def _check(self, snapshot: Snapshot, then: Callable[[], object]) -> None:
         """Check whether a write with an unknown outcome was applied, and repeat it if not."""
 
-        def found(there: Snapshot | None) -> None:
+        def on_read(there: Snapshot | None) -> None:
             if there is not None and there.attempt == self._attempt and there.number == snapshot.number:
                 self.writes += 1
                 then()
@@ -121,23 +121,23 @@ class SnapshotFile:
                 # written.
                 self.write(snapshot, then)
 
-        self._read(found)
+        self._read(on_read)
 
     def confirm_running(self, then: Callable[[], object]) -> None:
         """Call ``then`` unless the end of the job is recorded in Nuwa; if it is, this JobMaster stops."""
         assert self._client is not None, "no session was opened"
 
-        def answered(answer: Answer) -> None:
+        def on_answer(answer: Answer) -> None:
             if answer.ok:
                 self._replaced()
             elif answer.error == "no-node":
                 then()
             else:
-                self._again(answer, lambda: self.confirm_running(then))
+                self._retry(answer, lambda: self.confirm_running(then))
 
-        self._client.read("get", ENDED + self._app, answered, fresh=True)
+        self._client.read("get", ENDED + self._app, on_answer, fresh=True)
 
-    def _again(self, answer: Answer, step: Callable[[], object]) -> None:
+    def _retry(self, answer: Answer, step: Callable[[], object]) -> None:
         """Retry a step, in a new session if this one has expired."""
         if answer.error == "session-expired":
             self._owner.call_later(self._retry_ns, self.open, step)
@@ -148,13 +148,13 @@ class SnapshotFile:
         assert self._client is not None, "no session was opened"
         client = self._client
 
-        def made(number: int) -> None:
+        def make_folder(number: int) -> None:
             if number == len(FOLDERS):
                 then()
             else:
-                client.create(FOLDERS[number], b"", lambda _: made(number + 1))
+                client.create(FOLDERS[number], b"", lambda _: make_folder(number + 1))
 
-        made(0)
+        make_folder(0)
 
     def close(self) -> None:
         """Close the session."""

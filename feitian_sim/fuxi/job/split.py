@@ -16,7 +16,7 @@ class Split:
     machines: tuple[int, ...] = ()
 
 
-def first_bytes(parts: Sequence[Split], wanted: int) -> tuple[Split, ...]:
+def take_first_bytes(parts: Sequence[Split], wanted: int) -> tuple[Split, ...]:
     """Return the splits that cover the first ``wanted`` bytes, truncating the last split."""
     found: list[Split] = []
     for part in parts:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.fuxi.config.jobs import BackupConfig
-from feitian_sim.fuxi.job.backup_instance import stragglers
+from feitian_sim.fuxi.job.backup_instance import find_stragglers
 from feitian_sim.fuxi.job.instance_sizes import TaskSizes
 from feitian_sim.fuxi.job.instance_table import InstanceTable
 from feitian_sim.fuxi.job.pending_instances import PendingInstances
@@ -92,7 +92,7 @@ class TaskComponent(Component):
 
     def list_input_machines(self, instance: int) -> Sequence[int]:
         """Return the machines that held an instance's input in Pangu when the job started."""
-        return self._waiting.places_of(instance)
+        return self._waiting.get_input_machines(instance)
 
     def get_work_s(self, instance: int) -> float:
         """Return an instance's exact computing time on a healthy machine. A real scheduler has only an estimate."""
@@ -110,7 +110,7 @@ class Speculator(TaskComponent):
 
     def choose(self, running: list[RunningInstance], now_ns: int) -> Iterable[int]:
         """Return the numbers of the instances to back up. Each has at most one backup, and waiting ones go first."""
-        return stragglers(self._table, self._config, self._plan.normal_runtime_ns, now_ns)
+        return find_stragglers(self._table, self._config, self._plan.normal_runtime_ns, now_ns)
 
     def may_host(self, machine: int) -> bool:
         """Return whether a backup may start on this machine. It never runs on that of its original."""

@@ -58,7 +58,7 @@ class WorkerCalls(MachineCalls):
         waiting = self._forgotten.setdefault(machine, [])
         waiting += pieces
         if len(waiting) >= _FORGET_AT_ONCE:
-            message = Forget(self._app, self._attempt, self._to_forget(machine))
+            message = Forget(self._app, self._attempt, self._take_forgettable(machine))
             self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, noop)
 
     def recall(self, machine: str, workers: Sequence[int]) -> None:
@@ -70,12 +70,12 @@ class WorkerCalls(MachineCalls):
         message = ListWorkers(self._app, self._attempt, self._host.endpoint.address)
         self._host.endpoint.call(workers_at(machine), message, self._host.config.call, received, noop)
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         """Stop retrying calls to a machine that is lost."""
-        super().lost(machine)
+        super().on_machine_lost(machine)
         self._forgotten.pop(machine, None)
 
-    def _to_forget(self, machine: str) -> tuple[Piece, ...]:
+    def _take_forgettable(self, machine: str) -> tuple[Piece, ...]:
         """Dequeue the results that ``machine`` may discard, for inclusion in the next message to it."""
         return tuple(self._forgotten.pop(machine, ()))
 
@@ -90,11 +90,11 @@ class WorkerCalls(MachineCalls):
         self._deciding += 1
         if self._decision_ns:
             computing_ns = self._decision_ns * len(dispatches)
-            self._host.machine.cpu.submit(computing_ns, self._host.owner, self._decided, dispatches, report)
+            self._host.machine.cpu.submit(computing_ns, self._host.owner, self._send_assignments, dispatches, report)
         else:
-            self._decided(dispatches, report)
+            self._send_assignments(dispatches, report)
 
-    def _decided(self, dispatches: Sequence[Order], report: Report | None) -> None:
+    def _send_assignments(self, dispatches: Sequence[Order], report: Report | None) -> None:
         self.scheduled += len(dispatches)
         self._deciding -= 1
         if not self._deciding:
@@ -116,9 +116,9 @@ class WorkerCalls(MachineCalls):
         Workers report again if a reply is lost, so the reply may repeat earlier assignments. The notice to discard
         results is not repeated; the workers then keep those results until they exit, which does no harm.
         """
-        report.call.reply(self._next_work(report.machine, report.workers))
+        report.call.reply(self._build_assignment(report.machine, report.workers))
 
-    def _next_work(self, machine: str, workers: Sequence[int]) -> Assign:
+    def _build_assignment(self, machine: str, workers: Sequence[int]) -> Assign:
         work: list[tuple[int, Work]] = []
         batch_ns = 0
         for number in workers:
@@ -128,18 +128,18 @@ class WorkerCalls(MachineCalls):
                 work += own
                 if len(own) > 1:
                     batch_ns = self._batch_ns
-        forget = self._to_forget(machine)
+        forget = self._take_forgettable(machine)
         return Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work), forget, batch_ns)
 
     def _call_workers(self, machine: str, workers: Sequence[int]) -> None:
         """Send assignments to workers that are not waiting for a reply, retrying on failure."""
-        message = self._next_work(machine, workers)
+        message = self._build_assignment(machine, workers)
         if not message.work:
             self.forget(machine, message.forget)
             return
 
-        def failed(_: CallError) -> None:
+        def on_error(_: CallError) -> None:
             self.forget(machine, message.forget)
             self._host.owner.call_later(self._host.config.retry, self._call_workers, machine, workers)
 
-        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, failed)
+        self._host.endpoint.call(workers_at(machine), message, self._host.config.call, noop, on_error)

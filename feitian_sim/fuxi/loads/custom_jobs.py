@@ -10,8 +10,8 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from feitian_sim.fuxi.job.description import JobDescription
-from feitian_sim.fuxi.job.job_file import job_of
-from feitian_sim.fuxi.job.program import JobProgram, JobView, is_reference, key_of
+from feitian_sim.fuxi.job.job_file import parse_job
+from feitian_sim.fuxi.job.program import JobProgram, JobView, format_program_key, is_reference
 from feitian_sim.kernel import ScenarioError, Stream, StrictModel
 from feitian_sim.kernel.errors import PluginError
 from feitian_sim.kernel.plugin_errors import place_of
@@ -38,7 +38,7 @@ class OwnJob(StrictModel):
     @property
     def key(self) -> str:
         """The key under which the loaded object of this class is stored."""
-        return key_of({"kind": self.program, **self.options} if self.options else self.program)
+        return format_program_key({"kind": self.program, **self.options} if self.options else self.program)
 
     def job(self, own: object, number: int, draws: Stream) -> JobDescription:
         """Build job ``number`` by calling ``own``, an instance of the user's class. Raises :class:`ScenarioError`."""
@@ -50,7 +50,7 @@ class OwnJob(StrictModel):
         source = f"{place_of(own, 'describe')}: {type(own).__name__}.describe"
         if not isinstance(reported, Mapping):
             raise PluginError(f"{source} returns {reported!r}: it must return a mapping, like a job in YAML")
-        return job_of({"name": type(own).__name__, **reported}, source)
+        return parse_job({"name": type(own).__name__, **reported}, source)
 
 
 class ByKind:

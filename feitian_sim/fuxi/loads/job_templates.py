@@ -18,7 +18,7 @@ from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, field_validator
 
-from feitian_sim.fuxi.job.description import JobDescription, SortConfig, checked_input_paths
+from feitian_sim.fuxi.job.description import JobDescription, SortConfig, check_input_paths
 from feitian_sim.fuxi.job.job_file import read_job
 from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
 from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, expand_shorthand
@@ -124,7 +124,7 @@ class SortJob(_Shape):
     """
 
     kind: Literal["sort"]
-    input: Annotated[tuple[str, ...], AfterValidator(checked_input_paths)] = Field(
+    input: Annotated[tuple[str, ...], AfterValidator(check_input_paths)] = Field(
         min_length=1, description="Files in Pangu; ``*`` and ``?`` in the last part are wildcards."
     )
     split: Size = Field(

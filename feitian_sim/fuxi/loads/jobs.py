@@ -17,7 +17,7 @@ from feitian_sim.fuxi.client import Denied
 from feitian_sim.fuxi.facts import AppEnded
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.facts import JobSent
-from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan, plan_of
+from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan, build_plan
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.facts import (
@@ -260,7 +260,7 @@ class FuxiJobs:
         return f"{self.name}.{base}-{number}"
 
     def _plan(self, job: JobDescription) -> JobPlan:
-        plan = plan_of(job, self._dimensions, self._largest, programs=self._own)
+        plan = build_plan(job, self._dimensions, self._largest, programs=self._own)
         return replace(plan, tasks=tuple(map(self._choose_input, plan.tasks)))
 
     def _choose_input(self, task: TaskPlan) -> TaskPlan:

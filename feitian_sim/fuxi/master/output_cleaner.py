@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import cached_property
 
-from feitian_sim.fuxi.job.output_commit import STAGING, is_output_of, staging_directory
+from feitian_sim.fuxi.job.output_commit import STAGING, format_staging_directory, is_output_of
 from feitian_sim.kernel import SECOND, Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.directories import delete_paths, list_paths
@@ -72,13 +72,13 @@ class OutputCleaner:
         client = self._client
         try:
             # First, so that a JobMaster that still runs has nothing left to rename.
-            staged = yield from list_paths(client, staging_directory(app))
+            staged = yield from list_paths(client, format_staging_directory(app))
             yield from delete_paths(self._sim, client, staged)
             for directory in self._rollbacks[app]:
                 paths = yield from list_paths(client, f"{directory}/")
                 yield from delete_paths(self._sim, client, [path for path in paths if is_output_of(app, path)])
             # Last, so that the next sweep finds a cleanup that was interrupted.
-            yield from delete_paths(self._sim, client, [staging_directory(app)])
+            yield from delete_paths(self._sim, client, [format_staging_directory(app)])
         except PanguError:
             self._owner.call_later(self._retry_ns, self._request_sweep)
         self._in_progress.remove(app)

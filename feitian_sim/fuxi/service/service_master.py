@@ -149,20 +149,20 @@ class ServiceMaster:
 
     # From the FuxiMaster
 
-    def granted(self, role: int, machine: str, count: int, now_ns: int) -> None:
+    def on_units_granted(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Handle a grant of resources for ``count`` workers of a role on a machine."""
         self.pool.granted(role, machine, count)
         self._settle(now_ns)
 
-    def taken_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
+    def on_units_revoked(self, role: int, machine: str, count: int, now_ns: int) -> None:
         """Handle ``count`` revoked grants by draining and stopping the workers with the fewest partitions."""
         count = self.pool.deduct_enforced(machine, role, count)
         for worker in self._least_busy(role, machine, count):
             worker.draining = worker.revoked = True
         self._settle(now_ns)
 
-    def reclaim_requested(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Drain workers as :meth:`taken_back` does, but without a deadline. A started drain is never cancelled."""
+    def on_reclaim_requested(self, role: int, machine: str, count: int, now_ns: int) -> None:
+        """Drain workers as :meth:`on_units_revoked` does, but without a deadline. A started drain is never cancelled."""
         for worker in self._least_busy(role, machine, max(0, count)):
             worker.draining = True
         self._settle(now_ns)
@@ -172,7 +172,7 @@ class ServiceMaster:
         there = sorted(self.pool.on(machine, role), key=lambda worker: (counts.get(worker.number, 0), -worker.number))
         return there[:count]
 
-    def lost(self, machine: str, now_ns: int) -> None:
+    def on_machine_lost(self, machine: str, now_ns: int) -> None:
         """Remove the workers of a lost machine. They may serve until they confirm their dismissal or their leases end."""
         self._queried.pop(machine, None)
         for worker in [candidate for candidate in self.pool.workers.values() if candidate.machine == machine]:
@@ -183,7 +183,7 @@ class ServiceMaster:
             del self._holdings[key]
         self._settle(now_ns)
 
-    def disabled(self, machine: str, now_ns: int) -> None:
+    def on_machine_disabled(self, machine: str, now_ns: int) -> None:
         """Drain the workers of a machine that the FuxiMaster has disabled."""
         for worker in self.pool.workers.values():
             if worker.machine == machine:
@@ -192,7 +192,7 @@ class ServiceMaster:
 
     # From Tubos and workers
 
-    def workers_ready(self, machine: str, role: int, workers: Iterable[int], now_ns: int) -> None:
+    def on_workers_ready(self, machine: str, role: int, workers: Iterable[int], now_ns: int) -> None:
         """Mark idle workers as ready, and instruct them to start serving."""
         for number in workers:
             worker = self.pool.workers.get(number)
@@ -222,7 +222,7 @@ class ServiceMaster:
         self.departed.pop(number, None)
         return self.pool.add(role, machine, number)
 
-    def workers_gone(self, machine: str, workers: Iterable[int], reason: str, now_ns: int) -> None:
+    def on_workers_gone(self, machine: str, workers: Iterable[int], reason: str, now_ns: int) -> None:
         """Remove workers that are known to have ended or failed to start, and free their partitions at once."""
         for number in workers:
             worker = self.pool.workers.get(number)

@@ -138,7 +138,7 @@ class ServiceServer(AppMasterServer):
         if self._attempt == 1 and not self._held:
             core.start(now_ns)
             self._emit_started()
-            self._act()
+            self._execute_effects()
             return
         core.restore({(unit - 1, machine): count for (unit, machine), count in self._held.items()}, now_ns)
         if of is not None:
@@ -154,7 +154,7 @@ class ServiceServer(AppMasterServer):
         workers = len(core.pool.workers)
         self._sim.emit(ServiceStarted(self._app, self._attempt, len(core.assignment.rows), workers))
 
-    def enabled(self, machine: str) -> None:
+    def on_machine_enabled(self, machine: str) -> None:
         """Ignore a re-enabled machine: workers that were moved off it are not moved back."""
 
     def _reconcile_workers(self) -> None:
@@ -174,18 +174,18 @@ class ServiceServer(AppMasterServer):
     def _reconciled(self, machine: str, known: list[int], reply: WorkerList) -> None:
         """Reconcile with a machine's worker list: remove ready workers that the machine no longer runs."""
         there = {state.worker for state in reply.workers}
-        self.update_core("workers_gone", machine, [number for number in known if number not in there], "vanished")
+        self.update_core("on_workers_gone", machine, [number for number in known if number not in there], "vanished")
         for state in reply.workers:
             if state.piece is None:
-                self.update_core("workers_ready", machine, state.unit - 1, [state.worker])
+                self.update_core("on_workers_ready", machine, state.unit - 1, [state.worker])
 
     # From Tubos and workers
 
-    def _workers_gone(self, call: IncomingCall) -> None:
+    def _on_workers_gone(self, call: IncomingCall) -> None:
         if self.core is None:
             call.fail("the master is coming up")
         else:
-            super()._workers_gone(call)
+            super()._on_workers_gone(call)
 
     def _renew(self, call: IncomingCall) -> None:
         core = self.core
@@ -197,14 +197,14 @@ class ServiceServer(AppMasterServer):
             call.fail("the master is coming up")
         else:
             call.reply(answer)
-        self._act()
+        self._execute_effects()
 
     def _received(self, order: HoldCommand, holds: Holds) -> None:
         self.update_core("partitions_reported", order.worker, holds)
 
     # Decisions of the core
 
-    def _act(self) -> None:
+    def _execute_effects(self) -> None:
         core = self.core
         assert core is not None, "only a core decides"
         effects = core.take_effects()

@@ -72,6 +72,6 @@ class LoadCode(Mapping[str, Any]):
 
 
 def _key(part: OwnPart) -> str:
-    from feitian_sim.fuxi.job.program import key_of
+    from feitian_sim.fuxi.job.program import format_program_key
 
-    return key_of({"kind": part.reference, **part.options} if part.options else part.reference)
+    return format_program_key({"kind": part.reference, **part.options} if part.options else part.reference)

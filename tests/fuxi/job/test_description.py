@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.fuxi.job.description import JobDescription
-from feitian_sim.fuxi.job.graph import order_of
-from feitian_sim.fuxi.job.job_file import job_of, read_job
-from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, plan_of
+from feitian_sim.fuxi.job.graph import sort_tasks
+from feitian_sim.fuxi.job.job_file import parse_job, read_job
+from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, build_plan
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.kernel import GIB, SECOND, ScenarioError
 
@@ -18,7 +18,7 @@ MACHINE = (12_000, 96 * GIB, 0)
 
 
 def _plan(job: JobDescription, **options: object) -> JobPlan:
-    return plan_of(job, Dimensions(), [MACHINE], **options)  # type: ignore[arg-type]
+    return build_plan(job, Dimensions(), [MACHINE], **options)  # type: ignore[arg-type]
 
 
 def test_f6_a_job_is_a_graph_of_tasks_from_yaml_or_json(tmp_path: Path) -> None:
@@ -50,10 +50,10 @@ def test_f6_a_job_is_a_graph_of_tasks_from_yaml_or_json(tmp_path: Path) -> None:
 def test_f7_mapreduce_and_map_reduce_merge_are_shapes_of_graphs() -> None:
     """The builders make the edges; a task that brings its own is rejected."""
     task = {"instances": 3}
-    sort = job_of({"kind": "mapreduce", "name": "s", "map": task, "reduce": task, "streaming": True})
+    sort = parse_job({"kind": "mapreduce", "name": "s", "map": task, "reduce": task, "streaming": True})
     assert sort.tasks["reduce"].after["map"].mode == "stream"
     parts = ("left_map", "left_reduce", "right_map", "right_reduce", "merge")
-    merge = job_of({"kind": "map-reduce-merge", "name": "m", **dict.fromkeys(parts, task)})
+    merge = parse_job({"kind": "map-reduce-merge", "name": "m", **dict.fromkeys(parts, task)})
     assert {name: list(task.after) for name, task in merge.tasks.items()} == {
         "left-map": [],
         "left-reduce": ["left-map"],
@@ -62,7 +62,7 @@ def test_f7_mapreduce_and_map_reduce_merge_are_shapes_of_graphs() -> None:
         "merge": ["left-reduce", "right-reduce"],
     }
     with pytest.raises(ScenarioError, match="take 'after' out"):
-        job_of({"kind": "mapreduce", "name": "s", "map": {"instances": 1, "after": "x"}, "reduce": task})
+        parse_job({"kind": "mapreduce", "name": "s", "map": {"instances": 1, "after": "x"}, "reduce": task})
 
 
 @pytest.mark.parametrize(
@@ -95,7 +95,7 @@ def test_mistakes_are_named_with_file_and_line(tmp_path: Path, text: str, expect
 
 
 def _job(**task: object) -> JobDescription:
-    return job_of({"name": "j", "tasks": {"a": {"instances": 1, **task}}})
+    return parse_job({"name": "j", "tasks": {"a": {"instances": 1, **task}}})
 
 
 def test_what_a_cell_cannot_run_is_rejected_with_the_task() -> None:
@@ -105,12 +105,12 @@ def test_what_a_cell_cannot_run_is_rejected_with_the_task() -> None:
     with pytest.raises(ScenarioError, match="task a: a worker needs 64000 of cpu, and no machine has over 12000"):
         _plan(_job(resources={"cpu": 64}))
     with pytest.raises(ScenarioError, match="no machine has all that a worker needs"):
-        plan_of(_job(resources={"cpu": 2, "memory": "2GiB"}), Dimensions(), [(2000, GIB, 0), (1000, 4 * GIB, 0)])
+        build_plan(_job(resources={"cpu": 2, "memory": "2GiB"}), Dimensions(), [(2000, GIB, 0), (1000, 4 * GIB, 0)])
 
 
 def test_critical_path_is_the_longest_way() -> None:
     """By hand: a diamond whose slower side counts."""
     after = {"d": ["b", "c"], "b": ["a"], "c": ["a"], "a": []}
-    assert order_of(after) == ["a", "b", "c", "d"]
+    assert sort_tasks(after) == ["a", "b", "c", "d"]
     job = JobDescription(name="j", tasks={name: {"instances": 1, "after": others} for name, others in after.items()})
-    assert _plan(job).longest_path_ns([SECOND, 5 * SECOND, 2 * SECOND, SECOND]) == 7 * SECOND
+    assert _plan(job).compute_critical_path_ns([SECOND, 5 * SECOND, 2 * SECOND, SECOND]) == 7 * SECOND

@@ -42,7 +42,7 @@ def test_a_sort_spills_what_a_real_merge_sort_writes(fan_in: int) -> None:
         items = [(37 * number + 11) % 1009 for number in range(runs * MEMORY)]
         ordered, written = _sort(items, fan_in)
         assert ordered == sorted(items)
-        assert sort.spilled_bytes(len(items)) == written, runs
+        assert sort.count_spilled_bytes(len(items)) == written, runs
 
 
 def test_a_sort_takes_the_time_of_its_bytes_and_of_the_moves_of_the_head() -> None:

@@ -148,7 +148,7 @@ def _with_a_machine_that_is_disabled() -> FakeWorld:
     world.start()
     world.run(until=lambda: len(world.started) == 6)
     world.avoid[0] = (1,)
-    world.notify(1, "disabled", 1)
+    world.notify(1, "on_machine_disabled", 1)
     return world
 
 
@@ -167,7 +167,7 @@ def test_a_machine_that_was_disabled_is_used_again_when_it_may_be() -> None:
     world.run(until=lambda: len(world.started) == 14)
     assert sum(order.machine == 1 for order in world.started) == 2
     world.avoid[0] = ()
-    world.notify(1, "enabled", 1)
+    world.notify(1, "on_machine_enabled", 1)
     world.run()
     assert_done(world)
     assert sum(order.machine == 1 for order in world.started) > 2

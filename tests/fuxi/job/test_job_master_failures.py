@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan
-from feitian_sim.fuxi.job.snapshot import decoded
+from feitian_sim.fuxi.job.snapshot import decode_snapshot
 from feitian_sim.fuxi.worker_messages import Result
 from feitian_sim.kernel import MILLISECOND, SECOND
 from tests.support.fuxi.fake_world import FakeWorld, assert_done, mapreduce, task_plan
@@ -193,9 +193,9 @@ def test_a_revocation_that_the_tubo_has_enforced_stops_no_second_worker() -> Non
     world.run(until=lambda: len(world.started) == 4)
     core = world.core
     assert core is not None
-    core.workers_gone(0, [world.started[0].worker], "revoked", world.now_ns)
+    core.on_workers_gone(0, [world.started[0].worker], "revoked", world.now_ns)
     for left in (3, 2):
-        core.taken_back(0, 0, 1, world.now_ns)
+        core.on_units_revoked(0, 0, 1, world.now_ns)
         assert len(core.tasks[0].workers) == left
 
 
@@ -207,7 +207,7 @@ def test_preempted_workers_give_their_instances_back() -> None:
     core = world.core
     assert core is not None
     running = [order for order in world.started if order.machine == 1]
-    world.notify(1, "taken_back", 0, 1, 2)
+    world.notify(1, "on_units_revoked", 0, 1, 2)
     world.held[0, 1] -= 2
     assert core.tasks[0].table.waiting == 2
     assert len(core.tasks[0].workers) == 6
@@ -226,13 +226,13 @@ def test_workers_that_are_reclaimed_end_after_their_instances() -> None:
     world.run(until=lambda: len(world.started) == 8)
     core = world.core
     assert core is not None
-    world.notify(1, "reclaim_requested", 0, 1, 4)
-    world.notify(1, "reclaim_requested", 0, 1, -1)
+    world.notify(1, "on_reclaim_requested", 0, 1, 4)
+    world.notify(1, "on_reclaim_requested", 0, 1, -1)
     # Others get what is free there.
     world.avoid[0] = (1,)
-    assert len(core.pool.on(1)) == 4
+    assert len(core.pool.list_workers_on(1)) == 4
     world.run(until=lambda: len(world.started) >= 13)
-    assert len(core.pool.on(1)) == 1
+    assert len(core.pool.list_workers_on(1)) == 1
     assert not core.pool.to_return
     world.run()
     assert world.ended == (True, "")
@@ -266,7 +266,7 @@ def test_places_are_kept_while_what_was_made_of_them_may_be_lost() -> None:
     world = FakeWorld(plan, machines=4, slots=2)
     world.start()
     world.run(until=lambda: len(world.committed) == 8)
-    places = [record.machines is not None for record in decoded(world.stored).tasks]
+    places = [record.machines is not None for record in decode_snapshot(world.stored).tasks]
     assert places == [True, True, False]
 
 
@@ -278,10 +278,10 @@ def test_a_result_is_committed_only_by_a_snapshot_that_contains_it() -> None:
     core, order = world.core, world.started[0]
     assert core is not None
     result = Result(order.worker, order.piece, True)
-    core.results(order.machine, [result], world.now_ns)
-    core.output_lost(order.task, order.machine, world.now_ns)
-    assert not core.commits.start().tasks[order.task].done[order.instance]
-    core.results(order.machine, [result], world.now_ns)
-    assert core.commits.saved() == []
-    assert core.commits.start().tasks[order.task].done[order.instance]
-    assert core.commits.saved() == [(order.piece, order.machine, order.worker)]
+    core.on_results(order.machine, [result], world.now_ns)
+    core.on_output_lost(order.task, order.machine, world.now_ns)
+    assert not core.commits.build_snapshot().tasks[order.task].done[order.instance]
+    core.on_results(order.machine, [result], world.now_ns)
+    assert core.commits.commit_saved() == []
+    assert core.commits.build_snapshot().tasks[order.task].done[order.instance]
+    assert core.commits.commit_saved() == [(order.piece, order.machine, order.worker)]

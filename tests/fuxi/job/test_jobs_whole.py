@@ -10,7 +10,7 @@ from weakref import ref
 
 import pytest
 
-from feitian_sim.fuxi.job.job_file import job_of
+from feitian_sim.fuxi.job.job_file import parse_job
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.job.program import InstanceView
@@ -198,7 +198,7 @@ def test_f8_input_is_read_where_it_lies_and_output_goes_to_pangu() -> None:
     assert harness.pangu is not None
     folder = harness.pangu.dataset_path(0).rpartition("/")[0]
     harness.submit(
-        job_of(
+        parse_job(
             {
                 "kind": "mapreduce",
                 "name": "sort",
@@ -239,7 +239,7 @@ def test_f8_input_is_read_where_it_lies_and_output_goes_to_pangu() -> None:
 def test_an_input_whose_directory_is_not_there_fails_the_job_with_its_name() -> None:
     """The message names the directory."""
     harness = JobHarness(pangu={"dataset": {"bytes": "1GiB", "file_size": "1GiB"}})
-    harness.submit(job_of({"name": "job", "tasks": {"map": {"input": {"files": "/none/x*"}}}}))
+    harness.submit(parse_job({"name": "job", "tasks": {"map": {"input": {"files": "/none/x*"}}}}))
     harness.run("job")
     assert harness.ends["job"].state == "failed"
     assert harness.ends["job"].reason == "there is no directory /none/"
@@ -276,13 +276,13 @@ def test_f7_a_users_own_program_says_what_instances_compute_and_leave() -> None:
     """As ``file.py:Class`` in the description, loaded by who wires the cell."""
     harness = JobHarness(programs={"fib.py:Fibonacci": Fibonacci()})
     job = {"map": {"instances": 5, "program": "fib.py:Fibonacci"}, "end": {"instances": 1, "after": "map"}}
-    harness.submit(job_of({"name": "job", "tasks": job}))
+    harness.submit(parse_job({"name": "job", "tasks": job}))
     harness.run("job")
     assert harness.ends["job"].state == "finished"
     assert _job(harness)["critical_s"] == 5.0
     assert _job(harness)["work_s"] == 12.0
     assert "is not loaded" in harness.jobs.rejection_reason(
-        job_of({"name": "other", "tasks": {"map": {"instances": 1, "program": "x.py:X"}}}), harness.config
+        parse_job({"name": "other", "tasks": {"map": {"instances": 1, "program": "x.py:X"}}}), harness.config
     )
 
 
@@ -405,7 +405,7 @@ def test_what_a_fuxi_master_has_reclaimed_is_void_with_the_next_one() -> None:
     assert core is not None
     assert serving is not None
     harness.run_until(lambda: core.tasks[0].attempts_started == 4)
-    core.reclaim_requested(0, core.pool.machines()[0], 1, harness.sim.now)
+    core.on_reclaim_requested(0, core.pool.list_machines()[0], 1, harness.sim.now)
     assert core.pool.to_return
     epoch = link.epoch
     serving.daemon.kill()

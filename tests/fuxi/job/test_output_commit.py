@@ -10,8 +10,8 @@ import pytest
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.fuxi.invariants.outputs import OneAttemptIsVisible
 from feitian_sim.fuxi.job import instance_work
-from feitian_sim.fuxi.job.job_file import job_of
-from feitian_sim.fuxi.job.output_commit import staged_file
+from feitian_sim.fuxi.job.job_file import parse_job
+from feitian_sim.fuxi.job.output_commit import format_staged_path
 from feitian_sim.kernel import SECOND, Simulation, noop
 from feitian_sim.scenario import build, load_text
 from tests.support.fuxi.job_harness import JobHarness
@@ -81,7 +81,7 @@ def _subscribe(sim: Simulation) -> None:
 def _submit(**options: Any) -> JobHarness:
     harness = JobHarness(racks=3, per_rack=2, pangu={}, subscribe=_subscribe, **options)
     task = WRITE | {"instances": FILES, "time": "1ms", "output": {"to": "pangu", "bytes": "1kB", "path": "/table"}}
-    harness.submit(job_of({"name": "job", "tasks": {"write": task}}))
+    harness.submit(parse_job({"name": "job", "tasks": {"write": task}}))
     return harness
 
 
@@ -128,7 +128,7 @@ def test_a_file_that_is_created_after_the_cleanup_is_deleted():
     harness = _submit()
     harness.sim.run_until(30 * SECOND)
     zombie = harness.pangu.client(harness.datacenter.machines[0], "zombie")
-    harness.sim.process(zombie.write_file(staged_file("job", (0, 0, 2)), 1000))
+    harness.sim.process(zombie.write_file(format_staged_path("job", (0, 0, 2)), 1000))
     harness.sim.run_until(35 * SECOND)
     assert len(_count_files(harness)) == 2
     harness.sim.run_until(95 * SECOND)
@@ -136,6 +136,6 @@ def test_a_file_that_is_created_after_the_cleanup_is_deleted():
 
 
 def test_the_invariant_rejects_writes_into_the_output_directory(monkeypatch):
-    monkeypatch.setattr(instance_work, "staged_file", lambda _, piece: f"/table/part-{piece[1]}.{piece[2]}")
+    monkeypatch.setattr(instance_work, "format_staged_path", lambda _, piece: f"/table/part-{piece[1]}.{piece[2]}")
     with pytest.raises(InvariantViolated, match="FX29"):
         _submit().run("job")

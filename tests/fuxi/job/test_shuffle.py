@@ -13,7 +13,7 @@ import pytest
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.disk_queues import compute_busiest_speed
-from feitian_sim.fuxi.job.instance_sizes import sources_of, taken
+from feitian_sim.fuxi.job.instance_sizes import divide_output, find_producers
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.fuxi.job.plan import EdgePlan
 from feitian_sim.fuxi.job.shuffle import Offer, Parts, Shuffles
@@ -42,7 +42,7 @@ def _cluster(
 def _filled(datacenter: DataCenter, outputs: LocalOutputs, maps_each: int, size_bytes: int) -> Offer:
     machines = [machine.index for machine in datacenter.machines for _ in range(maps_each)]
     for instance, index in enumerate(machines):
-        disk = outputs.disk_for(datacenter.machines[index], size_bytes)
+        disk = outputs.choose_disk(datacenter.machines[index], size_bytes)
         assert disk is not None
         assert outputs.put("job", 0, instance, disk, size_bytes)
     return Offer(
@@ -130,7 +130,7 @@ def test_a_pull_is_as_fast_as_its_bottleneck() -> None:
     shuffles = Shuffles(datacenter, outputs, ShuffleConfig())
     machines = np.arange(1, 11)
     for instance, index in enumerate(machines.tolist()):
-        disk = outputs.disk_for(datacenter.machines[index], 100 * MIB)
+        disk = outputs.choose_disk(datacenter.machines[index], 100 * MIB)
         assert disk is not None
         outputs.put("job", 0, instance, disk, 100 * MIB)
     offer = Offer("job", 0, np.arange(10), machines, np.full(10, 100 * MIB))
@@ -168,9 +168,9 @@ def test_outputs_on_a_disk_that_was_replaced_are_lost_and_those_beside_it_are_no
     lost.fail("test")
     lost.replace()
     assert outputs.is_affected(1)
-    held = [outputs.disk_of("job", 0, 0, instance) for instance in range(8)]
+    held = [outputs.find_disk("job", 0, 0, instance) for instance in range(8)]
     assert None not in held
-    there = [outputs.disk_of("job", 1, 0, instance) for instance in range(8, 16)]
+    there = [outputs.find_disk("job", 1, 0, instance) for instance in range(8, 16)]
     assert there.count(None) == 2
     assert set(there) == {None, *others}
     assert not outputs.has_all("job", 1, 0, range(8, 16))
@@ -194,14 +194,14 @@ def test_what_consumers_take_is_what_producers_leave(producers: int, consumers: 
     """Bytes are neither made nor lost over an edge, and come from the producers that the edge names."""
     edge = EdgePlan(0, pattern=pattern)  # type: ignore[arg-type]
     left = np.arange(1, producers + 1, dtype=np.int64) * 1260
-    read = taken(edge, left, consumers)
+    read = divide_output(edge, left, consumers)
     expected = {"broadcast": left.sum() * consumers, "none": 0}.get(pattern, left.sum())
     assert int(read.sum()) == expected
     for consumer in range(consumers):
-        first, last = sources_of(edge, consumer, producers, consumers)
+        first, last = find_producers(edge, consumer, producers, consumers)
         if pattern == "one-to-one" and producers >= consumers:
             assert read[consumer] == left[first:last].sum()
-    covered = {i for c in range(consumers) for i in range(*sources_of(edge, c, producers, consumers))}
+    covered = {i for c in range(consumers) for i in range(*find_producers(edge, c, producers, consumers))}
     assert covered == (set() if pattern == "none" else set(range(producers)))
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord, decoded, largest_bytes
+from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord, compute_max_bytes, decode_snapshot
 from feitian_sim.fuxi.job.snapshot_file import SnapshotFile
 from feitian_sim.kernel import SECOND
 from tests.support.fuxi.job_harness import JobHarness
@@ -26,8 +26,8 @@ def _record(count: int, done: list[int], *, machines: bool = False, attempts: bo
 def test_a_snapshot_is_read_as_it_was_written(machines: bool, attempts: bool, done: list[int]) -> None:
     """Bitmaps, places and attempts, of several tasks, at every filling."""
     written = Snapshot(3001, 17, (_record(13, done, machines=machines, attempts=attempts), _record(1, [0])))
-    data = written.encoded()
-    read = decoded(data)
+    data = written.encode()
+    read = decode_snapshot(data)
     assert (read.attempt, read.number, len(read.tasks)) == (3001, 17, 2)
     for task, other in zip(written.tasks, read.tasks, strict=True):
         assert np.array_equal(task.done, other.done)
@@ -35,14 +35,14 @@ def test_a_snapshot_is_read_as_it_was_written(machines: bool, attempts: bool, do
             assert (mine is None) is (theirs is None)
             if mine is not None and theirs is not None:
                 assert np.array_equal(mine[task.done], theirs[task.done])
-    assert len(data) <= largest_bytes([(13, machines + attempts), (1, 0)])
+    assert len(data) <= compute_max_bytes([(13, machines + attempts), (1, 0)])
 
 
 def test_a_large_job_is_small_when_its_outputs_need_not_be_known() -> None:
     """A bit an instance: 100,000 of them take 12.5 kB; a finished task takes a few bytes."""
     half = Snapshot(1, 1, (_record(100_000, list(range(0, 100_000, 2))),))
-    assert len(half.encoded()) < 12_600
-    assert len(Snapshot(1, 1, (_record(100_000, list(range(100_000))),)).encoded()) < 32
+    assert len(half.encode()) < 12_600
+    assert len(Snapshot(1, 1, (_record(100_000, list(range(100_000))),)).encode()) < 32
 
 
 class _Incarnation:

@@ -105,5 +105,5 @@ def test_a_job_prefers_every_machine_with_its_data_one_for_each_instance_first()
     """Two instances on machines 0, 1 and 1, 2; without waiting one machine for each is enough."""
     waiting = PendingInstances([(0, 1), (1, 2)], [0, 0, 1])
     waiting.add([0, 1])
-    assert waiting.preferences(2) == {0: 1, 1: 1}
-    assert list(waiting.preferences(2, every_replica=True).items()) == [(0, 1), (1, 2), (2, 1)]
+    assert waiting.compute_preferences(2) == {0: 1, 1: 1}
+    assert list(waiting.compute_preferences(2, every_replica=True).items()) == [(0, 1), (1, 2), (2, 1)]

@@ -61,7 +61,7 @@ class World:
             for (machine, _), numbers in effects.starts.items():
                 for number in numbers:
                     self.has[number], self.machine[number] = (0, 0, {}), machine
-                self.core.workers_ready(machine, 0, numbers, self.now_ns)
+                self.core.on_workers_ready(machine, 0, numbers, self.now_ns)
             for machine, number, _ in effects.assigns:
                 assert self.machine[number] == machine
                 self.renew(number)
@@ -89,7 +89,7 @@ class World:
     def start(self) -> list[int]:
         self.core.start(self.now_ns)
         for machine in M[: len(self.core.take_effects().wants) and 3]:
-            self.core.granted(0, machine, 1, self.now_ns)
+            self.core.on_units_granted(0, machine, 1, self.now_ns)
         self.act()
         return list(self.core.pool.workers)
 
@@ -150,13 +150,13 @@ def test_a_role_is_kept_at_its_number() -> None:
     core = world.core
     core.start(0)
     assert core.take_effects().wants == [(0, 3)]
-    core.granted(0, M[0], 2, 0)
-    core.granted(0, M[1], 2, 0)
+    core.on_units_granted(0, M[0], 2, 0)
+    core.on_units_granted(0, M[1], 2, 0)
     effects = core.take_effects()
     assert sum(len(numbers) for numbers in effects.starts.values()) == 3
     assert effects.unused == {(M[1], 0): 1}
     gone = next(iter(core.pool.workers))
-    core.workers_gone(M[0], [gone], "crashed", 0)
+    core.on_workers_gone(M[0], [gone], "crashed", 0)
     effects = core.take_effects()
     assert effects.wants == [(0, 1)]
     assert effects.gone == {(M[0], 0): 1}
@@ -174,9 +174,9 @@ def test_nobody_is_notified_of_what_the_file_does_not_say() -> None:
     core = world.core
     core.start(0)
     for machine in M:
-        core.granted(0, machine, 1, 0)
+        core.on_units_granted(0, machine, 1, 0)
     for (machine, _), numbers in core.take_effects().starts.items():
-        core.workers_ready(machine, 0, numbers, 0)
+        core.on_workers_ready(machine, 0, numbers, 0)
         for number in numbers:
             world.has[number], world.machine[number] = (0, 0, {}), machine
             world.renew(number)
@@ -192,13 +192,13 @@ def test_a_worker_that_is_certainly_gone_loses_its_partitions_at_once_and_a_lost
     world = World()
     first, second, third = world.start()
     mine = world.owners()[first]
-    world.core.workers_gone(M[0], [first], "crashed", world.now_ns)
+    world.core.on_workers_gone(M[0], [first], "crashed", world.now_ns)
     world.act()
     assert first not in world.owners()
     assert all(row.token > 6 for row in world.file.partitions if row.number in mine)
     theirs = world.owners()[second]
     world.deaf[second] = None
-    world.core.lost(M[1], world.now_ns)
+    world.core.on_machine_lost(M[1], world.now_ns)
     world.act()
     world.later(CONFIG.wait_ns // SECOND, third)
     assert world.owners()[second] == theirs
@@ -322,7 +322,7 @@ def test_a_worker_of_a_lost_machine_keeps_its_partitions_until_it_confirms_its_d
     first, *_ = world.start()
     earlier = world.holds(first)
     world.deaf[first] = None
-    world.core.lost(M[0], world.now_ns)
+    world.core.on_machine_lost(M[0], world.now_ns)
     (dismissal,) = [order for order in world.act() if order.worker == first]
     assert dismissal.rows == ()
     unconfirmed = [
@@ -346,13 +346,13 @@ def test_a_worker_of_a_lost_machine_keeps_its_partitions_until_it_confirms_its_d
 def test_one_that_was_given_up_and_is_back_is_stopped() -> None:
     world = World()
     first, *_ = world.start()
-    world.core.lost(M[0], world.now_ns)
+    world.core.on_machine_lost(M[0], world.now_ns)
     world.act()
     assert world.renew(first).lease_ns == 0
     assert world.core.take_effects().revoked == {M[0]: [first]}
 
 
-@pytest.mark.parametrize("event", ["taken_back", "reclaim_requested"])
+@pytest.mark.parametrize("event", ["on_units_revoked", "on_reclaim_requested"])
 def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     world = World()
     first, *_ = world.start()
@@ -368,7 +368,7 @@ def test_what_is_taken_back_gives_its_partitions_away_first(event: str) -> None:
     effects = world.core.take_effects()
     # The Tubo expects the end of one that was taken back; the unit of one that was asked back is given back.
     assert (effects.revoked, effects.stops) == (
-        ({M[0]: [first]}, {}) if event == "taken_back" else ({}, {(M[0], 0): [first]})
+        ({M[0]: [first]}, {}) if event == "on_units_revoked" else ({}, {(M[0], 0): [first]})
     )
 
 
@@ -523,14 +523,14 @@ def test_a_revocation_that_the_tubo_has_enforced_revokes_no_second_worker(is_lat
     world = World()
     core = world.core
     core.start(0)
-    core.granted(0, M[0], 3, 0)
+    core.on_units_granted(0, M[0], 3, 0)
     world.act()
     if not is_late:
-        core.taken_back(0, M[0], 1, 0)
-    core.workers_gone(M[0], [core.pool.on(M[0], 0)[0].number], "revoked", 0)
+        core.on_units_revoked(0, M[0], 1, 0)
+    core.on_workers_gone(M[0], [core.pool.on(M[0], 0)[0].number], "revoked", 0)
     if is_late:
-        core.taken_back(0, M[0], 1, 0)
+        core.on_units_revoked(0, M[0], 1, 0)
         assert core.pool.staying(0) == 2
     assert [worker.revoked for worker in core.pool.workers.values()] == [False, False]
-    core.taken_back(0, M[0], 1, 0)
+    core.on_units_revoked(0, M[0], 1, 0)
     assert sum(worker.revoked for worker in core.pool.workers.values()) == 1

@@ -48,34 +48,34 @@ def _master(attempt: int = 1, table: Table | None = None, **config: Any) -> Serv
 def _start(core: ServiceMaster, role: int) -> int:
     """Grant a worker; its number."""
     core.take_effects()
-    core.granted(role, M, 1, 0)
+    core.on_units_granted(role, M, 1, 0)
     ((number,),) = core.take_effects().starts.values()
     return number
 
 
 def _fail(core: ServiceMaster, role: int, times: int, reason: str = "no-package") -> None:
     for _ in range(times):
-        core.workers_gone(M, [_start(core, role)], reason, 0)
+        core.on_workers_gone(M, [_start(core, role)], reason, 0)
 
 
 def test_a_package_that_no_worker_of_a_role_finds_ends_the_service_with_the_reason() -> None:
     core = _master()
     _fail(core, 1, 3)
     assert not core.is_over
-    core.workers_gone(M, [_start(core, 1)], "no-package", 0)
+    core.on_workers_gone(M, [_start(core, 1)], "no-package", 0)
     assert core.is_over
     assert core.take_effects().ended == WHY.format(4)
 
 
 def test_how_many_must_not_find_it_is_said_by_the_cell() -> None:
     core = _master(attempts=1)
-    core.workers_gone(M, [_start(core, 1)], "no-package", 0)
+    core.on_workers_gone(M, [_start(core, 1)], "no-package", 0)
     assert core.take_effects().ended == WHY.format(1)
 
 
 def test_other_roles_that_run_do_not_help_a_role_that_never_came_up() -> None:
     core = _master()
-    core.workers_ready(M, 0, [_start(core, 0)], 0)
+    core.on_workers_ready(M, 0, [_start(core, 0)], 0)
     _fail(core, 1, 4)
     assert core.is_over
 
@@ -91,8 +91,8 @@ def test_a_role_that_has_once_come_up_is_tried_for_ever() -> None:
     """Also when none of its workers is left."""
     core = _master()
     number = _start(core, 1)
-    core.workers_ready(M, 1, [number], 0)
-    core.workers_gone(M, [number], "crashed", 0)
+    core.on_workers_ready(M, 1, [number], 0)
+    core.on_workers_gone(M, [number], "crashed", 0)
     _fail(core, 1, 20)
     assert not core.is_over
     assert core.take_effects().wants == [(1, 1)]

@@ -200,7 +200,7 @@ def test_a_machine_that_is_disabled_gives_its_partitions_away_before_its_workers
     harness = ServiceHarness()
     harness.up()
     worker = harness.worker_of(1)
-    harness.server.disabled(worker.machine)
+    harness.server.on_machine_disabled(worker.machine)
     harness.query(200, 20)
     harness.run(25)
     assert harness.done[False] == 0

@@ -99,7 +99,7 @@ class SweepMaster:
 
     # AppEvents
 
-    def restored(self, holdings: Any) -> None:
+    def on_holdings_restored(self, holdings: Any) -> None:
         machines = dict.fromkeys(machine for _, machine in holdings)
         self.note("restored", ",".join(machines), sum(holdings.values()))
         self.pending_requests = len(machines)
@@ -133,7 +133,7 @@ class SweepMaster:
         left = min(self.sweep.workers, len(self.todo)) - len(self.workers)
         self.link.want(1, max(0, left), vector=self.sweep.vector, priority=self.sweep.priority)
 
-    def granted(self, unit: int, machine: str, count: int) -> None:
+    def on_units_granted(self, unit: int, machine: str, count: int) -> None:
         self.note("granted", machine, count)
         workers = tuple(range(self.number, self.number + count))
         self.number += count
@@ -156,7 +156,7 @@ class SweepMaster:
 
         self.host.endpoint.call(tubo_at(machine), message, CALL_NS, _nothing, again)
 
-    def taken_back(self, unit: int, machine: str, count: int) -> None:
+    def on_units_revoked(self, unit: int, machine: str, count: int) -> None:
         self.note("taken_back", machine, count)
         if self.kind.obeys:
             mine = [worker for worker, (where, _) in self.workers.items() if where == machine]
@@ -164,18 +164,18 @@ class SweepMaster:
                 self._stop(worker, counts=False)
         self.link.want(1, count)
 
-    def reclaim_requested(self, unit: int, machine: str, count: int) -> None:
+    def on_reclaim_requested(self, unit: int, machine: str, count: int) -> None:
         self.note("reclaim_requested", machine, count)
 
-    def lost(self, machine: str) -> None:
+    def on_machine_lost(self, machine: str) -> None:
         self.note("lost", machine, 1)
         for worker in [worker for worker, (where, _) in self.workers.items() if where == machine]:
             self._drop(worker)
 
-    def disabled(self, machine: str) -> None:
+    def on_machine_disabled(self, machine: str) -> None:
         self.note("disabled", machine, 1)
 
-    def enabled(self, machine: str) -> None:
+    def on_machine_enabled(self, machine: str) -> None:
         self.note("enabled", machine, 1)
 
     # Workers
@@ -219,7 +219,7 @@ class SweepMaster:
         if piece is not None and piece not in self.done:
             self.todo[piece] = None
         if counts:
-            self.link.given_back(1, machine, 1)
+            self.link.record_release(1, machine, 1)
         self._emit(tubo_at(machine), StopWorkers(self.app, self.attempt, (worker,)))
 
     def _emit(self, address: str, message: Any) -> None:
@@ -235,10 +235,10 @@ class SweepMaster:
         for worker in message.workers:
             if worker in self.workers:
                 if message.reason != "revoked":
-                    self.link.given_back(1, message.machine, 1)
+                    self.link.record_release(1, message.machine, 1)
                 self._drop(worker)
         if message.unused:
-            self.link.given_back(1, message.machine, message.unused)
+            self.link.record_release(1, message.machine, message.unused)
 
     def _results(self, call: Any) -> None:
         message: Results = call.message

@@ -13,10 +13,10 @@ from typing import Any
 
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.effects import Order, Piece
-from feitian_sim.fuxi.job.instance_sizes import sizes_of
+from feitian_sim.fuxi.job.instance_sizes import compute_sizes
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
-from feitian_sim.fuxi.job.snapshot import decoded
+from feitian_sim.fuxi.job.snapshot import decode_snapshot
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.worker_messages import Result, WorkerState
 from feitian_sim.kernel import MILLISECOND, SECOND, Stream
@@ -110,7 +110,7 @@ class FakeWorld:
     def start(self) -> None:
         """A JobMaster comes up: from nothing, or from what one before it left."""
         self.incarnation += 1
-        sizes = sizes_of(self.plan, self.splits, Stream(7))
+        sizes = compute_sizes(self.plan, self.splits, Stream(7))
         core = self.core = JobMaster(self.plan, sizes, self.config, self.racks, self.incarnation)
         self._saving = False
         if self.incarnation == 1:
@@ -121,7 +121,7 @@ class FakeWorld:
                 # As the worker runtime does when a later master asks.
                 worker.queue.clear()
                 worker.results.clear()
-            core.restore(decoded(self.stored) if self.stored else None, self.held)
+            core.restore(decode_snapshot(self.stored) if self.stored else None, self.held)
             for machine in sorted({machine for _, machine in self.held}):
                 states = [
                     WorkerState(number, worker.task + 1, worker.order.piece if worker.order else None, worker.started_ns)
@@ -192,7 +192,7 @@ class FakeWorld:
             return
         self.later(0, self._grant)
         self._save_soon()
-        check_ns = core.next_check_ns(self.now_ns)
+        check_ns = core.plan_next_check(self.now_ns)
         if check_ns is not None and check_ns != self._checking:
             self._checking = check_ns
             self.later(check_ns - self.now_ns, self.notify, self.incarnation, "wake")
@@ -222,13 +222,13 @@ class FakeWorld:
                     self.free[machine] -= number
                     self.held[task, machine] = self.held.get((task, machine), 0) + number
                     preferred[machine] = max(0, preferred.get(machine, 0) - number)
-                    self.notify(self.incarnation, "granted", task, machine, number)
+                    self.notify(self.incarnation, "on_units_granted", task, machine, number)
 
     def _save_soon(self) -> None:
         core = self.core
         if core is not None and core.commits.dirty and not self._saving:
             self._saving = True
-            data = core.commits.start().encoded()
+            data = core.commits.build_snapshot().encode()
             self.later(SAVE_NS, self._saved, self.incarnation, data)
 
     def _saved(self, incarnation: int, data: bytes) -> None:
@@ -237,17 +237,17 @@ class FakeWorld:
             self.stored = data
             self.writes += 1
             self._saving = False
-            self.notify(incarnation, "saved")
+            self.notify(incarnation, "on_snapshot_saved")
 
     # Workers
 
     def _up(self, number: int) -> None:
         worker = self.workers.get(number)
         if worker is not None and self.finds_packages:
-            self.notify(self.incarnation, "workers_ready", worker.machine, worker.task, [number])
+            self.notify(self.incarnation, "on_workers_ready", worker.machine, worker.task, [number])
         elif worker is not None:
             self._end([number])
-            self.notify(self.incarnation, "workers_gone", worker.machine, [number], "no-package")
+            self.notify(self.incarnation, "on_workers_gone", worker.machine, [number], "no-package")
 
     def _start(self, order: Order) -> None:
         worker = self.workers[order.worker]
@@ -284,8 +284,8 @@ class FakeWorld:
         queue, worker.queue = worker.queue, []
         results, worker.results = worker.results, []
         self.reports += 1
-        self.core.handed_back([(number, order.piece) for order in queue], self.now_ns)
-        self.notify(self.incarnation, "results", worker.machine, results)
+        self.core.on_instances_returned([(number, order.piece) for order in queue], self.now_ns)
+        self.notify(self.incarnation, "on_results", worker.machine, results)
 
     def lose(self, machine: int) -> None:
         """A machine dies."""
@@ -295,7 +295,7 @@ class FakeWorld:
         self.kept = {piece: kept for piece, kept in self.kept.items() if kept[0] != machine}
         for key in [key for key in self.held if key[1] == machine]:
             del self.held[key]
-        self.notify(self.incarnation, "lost", machine)
+        self.notify(self.incarnation, "on_machine_lost", machine)
 
 
 def task_plan(name: str, instances: int, *, after: tuple[EdgePlan, ...] = (), **options: object) -> TaskPlan:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
-from feitian_sim.fuxi.job.metrics import busy_span_s
+from feitian_sim.fuxi.job.metrics import measure_busy_span_s
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.lint.rules import chunk_count
@@ -171,7 +171,7 @@ def _has_regime(is_stressed: bool, trial: Trial) -> bool:
     run = trial.run(variants[0])
     requested = max(run.metrics.get(f"fuxi.{resource}_requested_ratio", 0) for resource in ("cpu", "memory"))
     tables = run.result.tables
-    is_busy = requested * (tables.duration_s - tables.warmup_s) > MAX_BUSY * (busy_span_s(tables) or 0)
+    is_busy = requested * (tables.duration_s - tables.warmup_s) > MAX_BUSY * (measure_busy_span_s(tables) or 0)
     return is_stressed == (is_busy or bool(trial.scenario.faults))
 
 

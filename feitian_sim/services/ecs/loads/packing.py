@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from heapq import heappop, heappush
 
-from feitian_sim.fuxi.job.program import key_of
+from feitian_sim.fuxi.job.program import format_program_key
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware.config import MachineConfig
 from feitian_sim.hardware.machine_list import read_machines
@@ -54,7 +54,7 @@ class InstancePacking:
         self._sim = context.sim
         path = context.data_file(config.file)
         self._requests = read_requests(config.format, path, keep_going=config.on_bad_row == "drop").requests
-        own = context.programs.get(key_of(config.policy))
+        own = context.programs.get(format_program_key(config.policy))
         self._hosts = HostTable(config.oversubscription, context.stream(self.name, "placer", "ties"))
         if config.hosts is None:
             hosts = [(machine.name, machine.rack_name, machine.config) for machine in context.datacenter.machines]

@@ -18,9 +18,9 @@ _QUOTA = "scenarios/check/quota.yaml"
 
 MUTANTS: tuple[Mutant, ...] = (
     _m("FX-40", "a job does not report to a new FuxiMaster that its request is a gang", "generic", ("FX24",),
-       edit(_Unit.total, "self.gang)", "None)"), _GANGS),
+       edit(_Unit.take_total, "self.gang)", "None)"), _GANGS),
     _m("FX-41", "each instance of a gang starts as soon as its own worker is ready", "generic", ("FX24",),
-       edit(WorkerPool._keep_together, "elif len(gang.idle) >= needed:", "elif gang.idle:"), _GANGS),
+       edit(WorkerPool._reconcile_gang, "elif len(gang.idle) >= needed:", "elif gang.idle:"), _GANGS),
     _m("FX-42", "a gang continues after it has lost a worker", "generic", ("FX25",),
        edit(WorkerPool.stop_gang, "in list(gang.workers.values()):",
             "in () if gang.table.running else list(gang.workers.values()):"), _GANGS),

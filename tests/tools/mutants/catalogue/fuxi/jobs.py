@@ -114,7 +114,7 @@ def _offered_to_nobody(patch: Patch, hit: Hit) -> None:
 
 
 def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
-    total = _Unit.total
+    total = _Unit.take_total
 
     def none(self: _Unit, unit: int) -> Any:
         known = total(self, unit)
@@ -122,7 +122,7 @@ def _wishes_not_said_again(patch: Patch, hit: Hit) -> None:
             hit()
         return replace(known, wanted=0, preferences=())
 
-    patch.setattr(_Unit, "total", none)
+    patch.setattr(_Unit, "take_total", none)
 
 
 def _freed_below_nothing(patch: Patch, hit: Hit) -> None:
@@ -234,7 +234,7 @@ def _memory_unseen(patch: Patch, hit: Hit) -> None:
 
 
 def _never_opened_again(patch: Patch, hit: Hit) -> None:
-    again = SnapshotFile._again
+    again = SnapshotFile._retry
 
     def tried(self: SnapshotFile, answer: Any, step: Callable[[], object]) -> None:
         if answer.error == "session-expired":
@@ -242,7 +242,7 @@ def _never_opened_again(patch: Patch, hit: Hit) -> None:
         else:
             again(self, answer, step)
 
-    patch.setattr(SnapshotFile, "_again", tried)
+    patch.setattr(SnapshotFile, "_retry", tried)
 
 
 def _committed_before_written(patch: Patch, hit: Hit) -> None:
@@ -258,34 +258,34 @@ def _committed_before_written(patch: Patch, hit: Hit) -> None:
 
 
 def _started_on_results(patch: Patch, hit: Hit) -> None:
-    is_open = JobMaster._is_open
+    is_ready = JobMaster._is_input_ready
 
-    def opened(self: JobMaster, task: Any, number: int) -> bool:
-        table = self.tasks[task.plan.edges[number].source].table
-        if not is_open(self, task, number) and table.done == table.count:
+    def opened(self: JobMaster, task: Any, edge: Any) -> bool:
+        table = self.tasks[edge.source].table
+        if not is_ready(self, task, edge) and table.done == table.count:
             hit()
             return True
-        return is_open(self, task, number)
+        return is_ready(self, task, edge)
 
-    patch.setattr(JobMaster, "_is_open", opened)
+    patch.setattr(JobMaster, "_is_input_ready", opened)
 
 
 def _run_again_when_ordered_twice(patch: Patch, hit: Hit) -> None:
-    ended_well = JobMaster._ended_well
+    accept_result = JobMaster._accept_result
 
     def ended(self: JobMaster, task: Any, machine: int, result: Any, worker: Any, now_ns: int) -> None:
         _, instance, _ = result.piece
         if task.table.state[instance] >= ENDED and worker is None:
             hit()
-            task.again(instance)
+            task.requeue(instance)
             return
-        ended_well(self, task, machine, result, worker, now_ns)
+        accept_result(self, task, machine, result, worker, now_ns)
 
-    patch.setattr(JobMaster, "_ended_well", ended)
+    patch.setattr(JobMaster, "_accept_result", ended)
 
 
 def _both_attempts_count(patch: Patch, hit: Hit) -> None:
-    ended_well = JobMaster._ended_well
+    accept_result = JobMaster._accept_result
 
     def ended(self: JobMaster, task: Any, machine: int, result: Any, worker: Any, now_ns: int) -> None:
         _, instance, attempt = result.piece
@@ -293,26 +293,26 @@ def _both_attempts_count(patch: Patch, hit: Hit) -> None:
         if table.state[instance] < ENDED:
             with Patch.context() as racing:
                 # Nobody who lost the race is stopped.
-                racing.setattr(task, "others_at", lambda instance: [])
-                ended_well(self, task, machine, result, worker, now_ns)
+                racing.setattr(task, "list_workers_running", lambda instance: [])
+                accept_result(self, task, machine, result, worker, now_ns)
         elif worker is None or table.attempt[instance] == attempt:
-            ended_well(self, task, machine, result, worker, now_ns)
+            accept_result(self, task, machine, result, worker, now_ns)
         else:
             hit()
-            task.leave(worker)
+            task.detach(worker)
             table.move(instance, ENDED)
             table.machine[instance], table.attempt[instance] = machine, attempt
-            self.commits.ended(result.piece, machine, result.worker)
+            self.commits.add_result(result.piece, machine, result.worker)
 
-    patch.setattr(JobMaster, "_ended_well", ended)
+    patch.setattr(JobMaster, "_accept_result", ended)
 
 
 def _pulled_for_ever(patch: Patch, hit: Hit) -> None:
     def again(self: _Pull, index: int) -> None:
         hit()
-        self._request(self._datacenter.machines[index], dict(self._offer.by_machine())[index])
+        self._request(self._datacenter.machines[index], dict(self._offer.sum_by_machine())[index])
 
-    patch.setattr(_Pull, "_failed", again)
+    patch.setattr(_Pull, "_on_stalled", again)
 
 
 def _bad_machines_fed(patch: Patch, hit: Hit) -> None:
@@ -351,7 +351,7 @@ def _kept_by_who_borrows(patch: Patch, hit: Hit) -> None:
 
 
 def _preemption_is_a_failure(patch: Patch, hit: Hit) -> None:
-    remove = JobMaster._remove
+    remove = JobMaster._remove_worker
 
     def counted(self: JobMaster, worker: Any, reason: str, now_ns: int, *, failed: bool = False) -> None:
         if reason in ("taken back", "revoked"):
@@ -359,18 +359,18 @@ def _preemption_is_a_failure(patch: Patch, hit: Hit) -> None:
             failed = True
         remove(self, worker, reason, now_ns, failed=failed)
 
-    patch.setattr(JobMaster, "_remove", counted)
+    patch.setattr(JobMaster, "_remove_worker", counted)
 
 
 def _fetch_failure_is_ignored(patch: Patch, hit: Hit) -> None:
-    answer = JobServer._request_outputs
+    answer = JobServer._on_list_outputs
 
     def ignored(self: JobServer, call: Any) -> None:
         with Patch.context() as meanwhile:
-            meanwhile.setattr(JobMaster, "output_lost", lambda *_: hit())
+            meanwhile.setattr(JobMaster, "on_output_lost", lambda *_: hit())
             answer(self, call)
 
-    patch.setattr(JobServer, "_request_outputs", ignored)
+    patch.setattr(JobServer, "_on_list_outputs", ignored)
 
 
 def _end_is_reported_once(patch: Patch, hit: Hit) -> None:

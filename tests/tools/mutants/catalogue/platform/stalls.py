@@ -54,7 +54,7 @@ MUTANTS = (
     _m(303, "the master of an application is not started again when its machine is lost", "FX7L FX7n FX7r FX11", "services",
        Applications.master_ended, "    else:", '    elif reason not in ("machine-lost", "lock-lost"):'),
     _m(304, "a job waits for ever for the workers of a lost machine", "FX11", "fuxi",
-       JobMaster.lost, "in self.pool.on(machine):", "in ():"),
+       JobMaster.on_machine_lost, "in self.pool.list_workers_on(machine):", "in ():"),
     _m(305, "a disabled machine is never tried again", "FX10L", "disabled",
        MachineBlacklist._stays, "now_ns - machine.disabled_ns < self._config.reenable_after", "True"),
     # Drains

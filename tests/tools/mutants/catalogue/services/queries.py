@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.job.instance_work import _Run
-from feitian_sim.fuxi.job.output_commit import staging_directory
+from feitian_sim.fuxi.job.output_commit import format_staging_directory
 from feitian_sim.pangu.client.directories import list_paths
 from feitian_sim.services.odps.committer import QueryCommitter
 from feitian_sim.services.odps.compiler import Compiler
@@ -26,7 +26,7 @@ _m = Mutant
 def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
     def check(self: QueryCommitter, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, Any]:
         written = yield from right(self, pangu, files)
-        if staged := (yield from list_paths(pangu, staging_directory(f"odps.{self.query}"))):
+        if staged := (yield from list_paths(pangu, format_staging_directory(f"odps.{self.query}"))):
             hit()
             written += yield from right(self, pangu, [path.partition(",")[0] for path in staged])
         return written
@@ -52,7 +52,7 @@ def _looked_for_when_all_is_read(patch: Patch, hit: Hit) -> None:
 
     def pull_content(self: _Run, offer: Any, read: Any, done: Any) -> None:
         def pulled(lost: tuple[int, ...]) -> None:
-            parts = dict(zip(offer.instances.tolist(), self._parts(offer, read), strict=True))
+            parts = dict(zip(offer.instances.tolist(), self._find_parts(offer, read), strict=True))
             machines = offer.machines.tolist()
             if any(part is None and machine not in lost for part, machine in zip(parts.values(), machines, strict=True)):
                 hit()
