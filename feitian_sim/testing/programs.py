@@ -21,7 +21,7 @@ from feitian_sim.fuxi.job.program import (
     ReadsPart,
     TaskProgram,
     ask_amount,
-    failure,
+    ask_failure,
 )
 from feitian_sim.fuxi.job.split import Split as FilePart
 from feitian_sim.fuxi.service.hotspot import (
@@ -71,7 +71,7 @@ def _reported(program: TaskProgram, sight: InstanceView) -> tuple[Any, ...]:
             assert read <= offered, f"{program!r} reads {read} bytes of files that have {offered}"
             reported.append(read)
         if isinstance(program, MayFail):
-            reported += [failure(program, sight, attempt) for attempt in (1, 2, 100)]
+            reported += [ask_failure(program, sight, attempt) for attempt in (1, 2, 100)]
     except ScenarioError as error:
         raise AssertionError(str(error)) from error
     return tuple(reported)

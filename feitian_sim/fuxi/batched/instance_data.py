@@ -268,7 +268,7 @@ class InstanceData:
             yield Leg(route, size_bytes - disk_bytes, size_bytes)
         if disk_bytes:
             moves = parts.moves + misses.count_wasted_moves(disk.config)
-            part_bytes = min(size_bytes, parts.contiguous_bytes(offer) // moves) if moves else size_bytes
+            part_bytes = min(size_bytes, parts.count_contiguous_bytes(offer) // moves) if moves else size_bytes
             yield Leg(disk.read_links + route, disk_bytes, max(1, round(part_bytes / misses.reads_ratio)))
 
     def _end_round(self, edge: int, reply: OutputList, lost: dict[int, bool], done: Done) -> None:

@@ -162,7 +162,7 @@ class UniformJob:
             self._cell.request(self._plan.name, demands)
 
     def describe_progress(self) -> JobProgress:
-        """The job's remaining work, for the fairness policy."""
+        """Return the job's remaining work, for the fairness policy."""
         sizes = [(task.plan.instances, task.plan.instances - task.done, float(task.time_ns)) for task in self.tasks]
         return self._plan.progress(sizes)
 

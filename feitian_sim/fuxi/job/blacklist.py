@@ -110,5 +110,5 @@ class Blacklist:
         return machine in self.job or machine in self._by_task.get(task, ())
 
     def list_avoided(self, task: int) -> tuple[int, ...]:
-        """All machines that a task avoids, ascending."""
+        """Return all machines that a task avoids, ascending."""
         return tuple(sorted({**self.job, **self._by_task.get(task, {})}))

@@ -36,11 +36,11 @@ class ExternalSort:
     moves: int
 
     def count_runs(self, size_bytes: int) -> int:
-        """The number of sorted runs for this much data."""
+        """Return the number of sorted runs for this much data."""
         return -(-size_bytes // self.memory_bytes)
 
     def count_spilled_bytes(self, size_bytes: int) -> int:
-        """The bytes that are written to disk and read again to sort this much data.
+        """Return the bytes that are written to disk and read again to sort this much data.
 
         A run is written once for each merge that it goes through: its depth in the tree of merges. The depths of r runs
         add up to q r + ceil(f (r - f^q) / (f - 1)), where f is the fan-in and f^q the largest power of it up to r (Knuth,

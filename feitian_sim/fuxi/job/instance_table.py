@@ -73,11 +73,11 @@ class InstanceTable:
         return self.state[instance] >= ENDED and self.attempt[instance] == attempt
 
     def find_outputs_on(self, machine: int) -> Ints:
-        """The instances whose output is on a machine."""
+        """Return the instances whose output is on a machine."""
         return np.flatnonzero((np.asarray(self.machine) == machine) & (np.asarray(self.state) >= ENDED))
 
     def find_in_state(self, state: int) -> Ints:
-        """The instances in a state."""
+        """Return the instances in a state."""
         return np.flatnonzero(np.asarray(self.state) == state)
 
     def record_duration(self, duration_ns: int) -> None:

@@ -39,7 +39,7 @@ def read_job(file: Path) -> JobDescription:
 
 
 def parse_job(data: Any, source: str = "job") -> JobDescription:
-    """The job described by ``data``, read from ``source``. Raises :class:`ScenarioError`."""
+    """Return the job described by ``data``, read from ``source``. Raises :class:`ScenarioError`."""
     if not isinstance(data, Mapping):
         raise ScenarioError(f"{source}: a job is a mapping with name and tasks, not a {type(data).__name__}")
     kind = data.get("kind", "dag")

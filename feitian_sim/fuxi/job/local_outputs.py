@@ -67,12 +67,12 @@ class LocalOutputs:
         return there if there is not None and there[0].is_there else None
 
     def find_disk(self, app: str, machine: int, task: int, instance: int) -> Disk | None:
-        """The disk that has an instance's output on a machine; None if the machine does not have it."""
+        """Return the disk that has an instance's output on a machine; None if the machine does not have it."""
         there = self._find_output(app, machine, task, instance)
         return there[0].disk if there is not None else None
 
     def find_content(self, app: str, machine: int, task: int, instance: int) -> Content | None:
-        """The content of an instance's output on a machine; None if the machine does not have it."""
+        """Return the content of an instance's output on a machine; None if the machine does not have it."""
         there = self._find_output(app, machine, task, instance)
         return there[2] if there is not None else None
 

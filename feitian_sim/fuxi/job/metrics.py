@@ -31,7 +31,7 @@ _SHORT_JOB_S = 10.0
 
 
 def _read_acceptances(tables: Tables) -> dict[str, float]:
-    """The time at which a FuxiMaster accepted each job, by name; applications of other kinds are left out."""
+    """Return the time at which a FuxiMaster accepted each job, by name; applications of other kinds are left out."""
     jobs = rows(tables.columns(_SUBMITTED), app_kind="job")
     return dict(zip(jobs["app"].tolist(), jobs["time_s"].tolist(), strict=True)) if jobs else {}
 
@@ -148,7 +148,7 @@ def _measure_bounded_slowdown(tables: Tables) -> Measured:
 
 
 def measure_busy_span_s(tables: Tables) -> float | None:
-    """The time from the first submission, or the end of the warm-up, until the last job ended or the run did."""
+    """Return the time from the first submission, or the end of the warm-up, until the last job ended or the run did."""
     accepted = _read_acceptances(tables)
     if not accepted or len(accepted) < tables.count(_SUBMITTED):
         # Services run until the end.

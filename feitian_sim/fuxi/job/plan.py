@@ -290,16 +290,15 @@ def _find_program(
 ) -> TaskProgram | None:
     if task.program is None:
         return None
-    own = programs.get(format_program_key(task.program))
+    key = format_program_key(task.program)
+    own = programs.get(key)
     if own is None:
-        raise ScenarioError(f"{where}: {format_program_key(task.program)} is not loaded")
+        raise ScenarioError(f"{where}: {key} is not loaded")
     if not isinstance(own, TaskProgram):
-        raise ScenarioError(
-            f"{where}: {format_program_key(task.program)} has no compute_ns(instance) and output_bytes(instance)"
-        )
+        raise ScenarioError(f"{where}: {key} has no compute_ns(instance) and output_bytes(instance)")
     if isinstance(own, DataProgram):
         for name, edge in task.after.items():
             if edge.mode == "stream" or job.tasks[name].output.to == "pangu":
-                reads = f"{format_program_key(task.program)} runs on data: it reads {name} when that is done, and from local disks"
+                reads = f"{key} runs on data: it reads {name} when that is done, and from local disks"
                 raise ScenarioError(f"{where}: {reads}. Write a barrier, and let {name} leave its output local")
     return own

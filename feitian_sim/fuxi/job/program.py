@@ -124,7 +124,7 @@ def ask_amount(program: TaskProgram | ReadsPart, method: str, instance: Instance
 
 
 def ask_failure(program: MayFail, instance: InstanceView, attempt: int) -> str:
-    """The error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
+    """Return the error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
     reported = program.failure(instance, attempt)
     if not isinstance(reported, str):
         raise PluginError(

@@ -89,7 +89,7 @@ class Offer:
         self._by_machine: list[tuple[int, int]] | None = None
 
     def sum_by_machine(self) -> list[tuple[int, int]]:
-        """The machines with outputs, and the bytes on each."""
+        """Return the machines with outputs, and the bytes on each."""
         if self._by_machine is None:
             if not len(self.machines):
                 self._by_machine = []
@@ -106,7 +106,7 @@ class Offer:
         return not self.is_one_to_one and len(self.sum_by_machine()) > 1
 
     def list_instances_on(self, machine: int) -> list[int]:
-        """Instances whose output is on a machine."""
+        """Return instances whose output is on a machine."""
         found: list[int] = self.instances[self.machines == machine].tolist()
         return found
 
@@ -124,13 +124,13 @@ class Parts:
     #: The share of the consumers that run at the same time.
     wave_ratio: float = 1.0
 
-    def contiguous_bytes(self, offer: Offer) -> int:
+    def count_contiguous_bytes(self, offer: Offer) -> int:
         """Return the size of a part of the outputs in ``offer``."""
         return self.size_bytes or offer.mean_bytes
 
     def count(self, offer: Offer, size_bytes: int) -> int:
         """Return the number of parts in ``size_bytes`` of the outputs in ``offer``."""
-        return -(-size_bytes // self.contiguous_bytes(offer))
+        return -(-size_bytes // self.count_contiguous_bytes(offer))
 
 
 def estimate_misses(outputs: LocalOutputs, offer: Offer, machine: int, parts: Parts | None) -> Misses:
@@ -139,7 +139,7 @@ def estimate_misses(outputs: LocalOutputs, offer: Offer, machine: int, parts: Pa
         offer.app,
         offer.task,
         machine,
-        part_bytes=parts.contiguous_bytes(offer) if parts else offer.total_bytes,
+        part_bytes=parts.count_contiguous_bytes(offer) if parts else offer.total_bytes,
         wave_ratio=parts.wave_ratio if parts else 1.0,
     )
 
@@ -345,7 +345,7 @@ class _Pull:
                 self._machine,
                 size_bytes,
                 disks_read=() if disk is None else disk.read_links,
-                contiguous_bytes=min(size_bytes, self._parts.contiguous_bytes(self._offer)) if self._parts else 1,
+                contiguous_bytes=min(size_bytes, self._parts.count_contiguous_bytes(self._offer)) if self._parts else 1,
                 owner=self._owner,
                 on_done=lambda _: self._fetch(source, rest) if rest else self._on_fetch_ended(source.index),
                 on_fail=fail,
@@ -476,7 +476,9 @@ class Bundles:
         for rack, moves in work.rack_moves.items():
             batch.moves[rack] = batch.moves.get(rack, 0) + moves
         fetches = min(self._config.fetches, len(offer.sum_by_machine()))
-        streams = fetches * weigh_stream(parts.contiguous_bytes(offer)) if parts is not None and work.rack_bytes else 0.0
+        streams = (
+            fetches * weigh_stream(parts.count_contiguous_bytes(offer)) if parts is not None and work.rack_bytes else 0.0
+        )
         batch.streams += streams
         self._streams += streams
         if offer.meets_others:

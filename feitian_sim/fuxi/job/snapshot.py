@@ -44,7 +44,7 @@ class Snapshot:
     tasks: tuple[TaskRecord, ...]
 
     def encode(self) -> bytes:
-        """The snapshot as bytes."""
+        """Return the snapshot as bytes."""
         parts = [_HEAD.pack(self.attempt, self.number, len(self.tasks))]
         for task in self.tasks:
             whole = bool(task.done.all())
