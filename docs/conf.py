@@ -15,6 +15,8 @@ from pygments.lexers.special import TextLexer
 from sphinx import addnodes
 from sphinx.application import Sphinx
 
+from docs._generate import code_tour
+
 project = "Feitian simulator"
 release = installed_version("feitian-sim")
 extensions = ["myst_nb", "sphinxcontrib.mermaid"]
@@ -97,6 +99,14 @@ def _include_listings(_: Sphinx, __: str, source: list[str]) -> None:
     source[0] = re.sub(listing, r"```{literalinclude} \1\n:language: \2\n```", source[0])
 
 
+def _check_excerpts(_: Sphinx, name: str, source: list[str]) -> None:
+    """Fail if "Read the code" quotes code that is gone or has changed."""
+    if name == "docs/explanation/read-the-code":
+        for excerpt in code_tour.render_excerpts(code_tour.TEMPLATE.read_text(encoding="utf-8")):
+            if excerpt not in source[0]:
+                raise ValueError(f"{name}: an excerpt is outdated; run `make generate`:\n{excerpt}")
+
+
 def _add_navigation(_: Sphinx, name: str, source: list[str]) -> None:
     source[0] += _NAVIGATION.get(name, "")
 
@@ -118,6 +128,7 @@ def setup(app: Sphinx) -> None:
     """Connect the steps above to the build."""
     app.add_lexer("csv", TextLexer)
     app.connect("source-read", _include_listings)
+    app.connect("source-read", _check_excerpts)
     app.connect("source-read", _add_navigation)
     app.connect("doctree-read", _unlink_folders)
     app.connect("build-finished", _write_start_page)

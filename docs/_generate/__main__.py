@@ -6,7 +6,7 @@ import argparse
 import sys
 from pathlib import Path
 
-from . import MARK, gallery, glossary, reference, validation
+from . import MARK, code_tour, gallery, glossary, reference, validation
 
 DOCS = Path(__file__).resolve().parents[1]
 
@@ -17,6 +17,7 @@ def render_pages() -> dict[Path, str]:
     pages[DOCS / "reference" / "gallery.md"] = gallery.page()
     pages[DOCS / "explanation" / "glossary.md"] = glossary.page()
     pages[DOCS / "validation.md"] = validation.page()
+    pages[code_tour.PAGE] = code_tour.render_page()
     return {path: MARK + text for path, text in pages.items()}
 
 
