@@ -57,6 +57,7 @@ def _render_excerpt(directive: re.Match[str]) -> str:
         body_start = function.body[0].lineno - function.lineno
         first = _find_line(lines, directive["first"], start=body_start, where=where)
         last = _find_line(lines, directive["last"], start=first, where=where)
+        last = _find_statement_end(function, function.lineno + last) - function.lineno
         indent = " " * function.body[0].col_offset
         part = textwrap.indent(textwrap.dedent("\n".join(lines[first : last + 1])), indent).splitlines()
         ending = [f"{indent}..."] if lines[last + 1 :] else []
@@ -80,6 +81,12 @@ def _find_line(lines: list[str], text: str, *, start: int, where: str) -> int:
         if text in lines[number]:
             return number
     raise ValueError(f"{where}: no line contains {text!r}; quote a line of the function as it is now")
+
+
+def _find_statement_end(function: ast.FunctionDef, line_number: int) -> int:
+    """Return the last line of the call or assignment that starts on a line, or else that line."""
+    statements = (node for node in ast.walk(function) if isinstance(node, ast.Assign | ast.Expr))
+    return next((node.end_lineno or line_number for node in statements if node.lineno == line_number), line_number)
 
 
 def _render_run(run: re.Match[str]) -> str:
